@@ -369,10 +369,6 @@ Check check_steward(const ClusterConfig& config) {
                      fmt::format("{} is too long for the {} servers of site '{}'",
                                  config.ordering.wide_window, site.servers.size(), site.name)};
   }
-  if (config.crypto.refresh_interval != Duration(0)) {
-    return Violation{"crypto.refresh_interval",
-                     "under wide steward shares are renewed by hand only: leave this out"};
-  }
   if (config.timeouts.wide_view_change != Duration(0)) {
     return Violation{"timeouts.wide_view_change",
                      "under wide steward it follows from view_change: leave this out"};

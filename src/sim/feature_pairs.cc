@@ -127,7 +127,6 @@ constexpr auto kForbiddenPairs = std::to_array<ForbiddenPair>({
     {"aggregated rounds", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
     {"aggregated rounds", "Byzantine first site", "only wide PBFT tolerates a Byzantine site"},
     {"start as Steward protocol", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
-    {"start as Steward protocol", "key renewal", "its key shares are renewed only offline"},
     {"start as Steward protocol", "Byzantine first site",
      "only wide PBFT tolerates a Byzantine site"},
 });

@@ -549,9 +549,9 @@ class MechanismDraw {
     const auto has_shares = [](const SiteConfig& site) {
       return site.protocol == LocalProtocol::kPbft;
     };
-    const bool possible =
-        config.wide != WideProtocol::kSteward && options_.world.crypto == Crypto::kIdeal &&
-        begins_with(Feature::kFreshDealKeys) && std::ranges::any_of(config.sites, has_shares);
+    const bool possible = options_.world.crypto == Crypto::kIdeal &&
+                          begins_with(Feature::kFreshDealKeys) &&
+                          std::ranges::any_of(config.sites, has_shares);
     if (!possible || !chosen("key shares are renewed", 4)) return;
     config.crypto.scheme = "bls12-381";
     config.crypto.refresh_interval = random_.between(options_.duration / 5, options_.duration / 2);

@@ -90,5 +90,9 @@ class Refresh(LoadedCase):
             self.assertEqual(redis.command("SET", "after", "all"), b"OK")
 
 
+class RefreshInTheGlobalOrder(Refresh):
+    wide = "steward"
+
+
 if __name__ == "__main__":
     unittest.main()

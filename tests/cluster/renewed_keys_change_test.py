@@ -3,7 +3,7 @@
 import unittest
 
 from changing_cluster import ChangingCluster
-from cluster_case import ClusterCase
+from cluster_case import ClusterCase, wait_for
 
 
 class RenewedKeys(ClusterCase):
@@ -12,11 +12,22 @@ class RenewedKeys(ClusterCase):
     sites = 1
     crypto = ('scheme = "bls12-381"',)
 
-    def test_the_steward_protocol_signs_after_a_renewal(self):
+    def wait_for_shares(self, epoch):
+        def have_shares():
+            servers = self.cluster.status().values()
+            return len(servers) == 4 and all(
+                one.own_share_epoch == one.share_epoch >= epoch for one in servers)
+
+        wait_for(f"all servers have shares of epoch {epoch}", have_shares)
+
+    def test_the_steward_protocol_keeps_and_renews_a_renewed_key(self):
         self.cluster.wait_settled(0)
         self.cluster.refresh_keys(0)
-        self.assertIn("--out", self.cluster.ask("cluster set", "wide=steward", code=3)["error"])
-        self.assertIn("gets a new key", self.cluster.change("cluster set", "wide=steward"))
+        self.assertNotIn("new key", self.cluster.change("cluster set", "wide=steward"))
+        self.wait_for_shares(1)
+        self.assertIn("epoch 2, all 4 servers hold new shares", self.cluster.refresh_keys(0))
+        self.cluster.change("cluster set", "crypto.refresh_interval=1s")
+        self.wait_for_shares(4)
         with self.redis() as redis:
             self.assertEqual(redis.command("INCR", "count"), 1)
 

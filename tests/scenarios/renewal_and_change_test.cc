@@ -12,18 +12,21 @@ class RenewalAndChange : public Reconfiguration {
  protected:
   static constexpr ServerId kAway{0, 3};
 
-  void SetUp() override {
+  void SetUp() override { make_in(Rules::newest()); }
+  void make_in(Rules version) {
     ClusterConfig config = test_cluster(2, 4);  // Nothing is ordered unless both sites sign.
     config.crypto.scheme = "bls12-381";
     config.crypto.refresh_interval = 4s;
     config.timeouts.link = 1s;
-    make(config);
+    WorldOptions options;
+    options.rules = version.number();
+    make(config, options);
   }
-  bool renews() {
-    const auto has_renewed = [this](const auto& entry) {
+  bool renews(std::uint64_t beyond = 0) {
+    const auto has_renewed = [beyond](const auto& entry) {
       if (!entry.second->running()) return true;
       const wire::StatusReply status = entry.second->server().status();
-      return status.own_share_epoch() > 0 && status.refresh_phase() == "idle";
+      return status.own_share_epoch() > beyond && status.refresh_phase() == "idle";
     };
     return within(30s, [&] { return std::ranges::all_of(world_->machines(), has_renewed); });
   }
@@ -39,7 +42,21 @@ class RenewalAndChange : public Reconfiguration {
   }
 };
 
-TEST_F(RenewalAndChange, TheStewardProtocolGetsNewKeysAfterARenewal) {
+TEST_F(RenewalAndChange, RenewalsOfOneKeyGoOnUnderBothArchitectures) {
+  start();
+  ASSERT_TRUE(renews());
+  for (const WideProtocol wide :
+       {WideProtocol::kSteward, WideProtocol::kSteward, WideProtocol::kPaxos}) {
+    ASSERT_TRUE(changes(
+        [wide](epochs::Draft& draft, const Reconfigurer::NewKey&) { draft.config().wide = wide; }));
+    EXPECT_TRUE(serves(1));
+    EXPECT_TRUE(renews(world_->machine({0, 0}).server().status().own_share_epoch()));
+    EXPECT_TRUE(has_first_key(0) && has_first_key(1));
+  }
+}
+
+TEST_F(RenewalAndChange, InVersion7TheStewardProtocolGetsNewKeysAfterARenewal) {
+  make_in(Rules::first_with(Feature::kReconfiguration));
   start();
   ASSERT_TRUE(renews());
   ASSERT_TRUE(changes(using_steward()));
@@ -68,6 +85,7 @@ TEST_F(RenewalAndChange, TheStewardProtocolKeepsKeysThatWereNeverRenewed) {
 }
 
 TEST_F(RenewalAndChange, NoMemberIsReadyToTakeARenewedShareIntoTheStewardProtocol) {
+  make_in(Rules::first_with(Feature::kReconfiguration));
   start();
   ASSERT_TRUE(renews());
   world_->reconfigurer().overlook_renewals(true);

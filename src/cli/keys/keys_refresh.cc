@@ -129,14 +129,18 @@ int run(const KeysRefreshFlags& flags) {
   if (!config) return process::report(config.error());
   if (Status site = process::check_site(*config, flags.site); !site)
     return process::report(site.error());
-  if (config->wide == WideProtocol::kSteward) {
-    return process::report(
-        bad_input("under wide steward key shares are renewed offline: steward keys redeal"));
-  }
+  const bool is_integrated = config->wide == WideProtocol::kSteward;
   Refresh refresh(flags, std::move(*config));
   // One that is under way may use keys that were made before a server was cleaned.
   const auto before = refresh.wait([](const Renewals& seen) { return seen.phase == "idle"; });
   if (!before) return process::report(before.error());
+  if (is_integrated &&
+      !Rules(static_cast<std::uint32_t>(before->rules)).has(Feature::kRenewalInGlobalOrder)) {
+    return process::report(bad_input(
+        fmt::format("under wide steward, a renewal needs cluster version {}: run 'steward rules "
+                    "--raise' first",
+                    Rules::first_with(Feature::kRenewalInGlobalOrder).number())));
+  }
   if (before->phase != "idle") {
     return process::report(
         {ErrorCode::kUnavailable, fmt::format("an earlier renewal has not ended after {} s, and no "

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/features.h"
 #include "crypto/bls.h"
 
 namespace steward::epochs {
@@ -17,13 +18,12 @@ std::optional<std::string> why_key_must_change(const Epoch& now, SiteId site,
                                                WideProtocol next_wide,
                                                const std::set<Bytes>& absent,
                                                RenewedShares shares) {
-  if (now.config.wide == WideProtocol::kSteward ||
-      site_scheme(now.config, site) != crypto::kBlsScheme) {
-    return std::nullopt;  // No shares are renewed in this epoch.
-  }
+  if (site_scheme(now.config, site) != crypto::kBlsScheme) return std::nullopt;
   const auto away = std::ranges::count_if(
       now.keys->sites[site].servers, [&absent](const Bytes& key) { return absent.contains(key); });
-  if (next_wide == WideProtocol::kSteward) {
+  // Those who check a change for an absent site know only the version with which the epoch began.
+  if (next_wide == WideProtocol::kSteward && now.config.wide != next_wide &&
+      !Rules(now.keys->rules).has(Feature::kRenewalInGlobalOrder)) {
     if (shares.differ_from_dealt) return "the Steward protocol cannot sign with its renewed shares";
     if (std::cmp_greater(away, now.config.sites[site].faults)) {
       return "it is absent, and the Steward protocol could not sign if it renewed its shares";

@@ -20,16 +20,30 @@ class KeptKey : public testing::Test {
     return why_key_must_change(now_, site, wide, keys, shares).has_value();
   }
 
+  void begin_with_version_7() {
+    now_.keys = ChangingCluster(3, Rules::first_with(Feature::kReconfiguration)).now().keys;
+  }
+
   Epoch now_ = ChangingCluster().now();
 };
 
-TEST_F(KeptKey, TheStewardProtocolNeedsTheSharesThatWereDealt) {
+TEST_F(KeptKey, TheStewardProtocolSignsWithRenewedShares) {
+  EXPECT_FALSE(must_change(1, WideProtocol::kSteward, 0, {true, true}));
+  now_.config.wide = WideProtocol::kSteward;
+  EXPECT_TRUE(must_change(1, WideProtocol::kSteward, 1, {true, true}));
+  begin_with_version_7();  // The shares were renewed after a raise.
+  EXPECT_FALSE(must_change(1, WideProtocol::kSteward, 0, {true, true}));
+}
+
+TEST_F(KeptKey, InVersion7TheStewardProtocolNeedsTheSharesThatWereDealt) {
+  begin_with_version_7();
   EXPECT_FALSE(must_change(1, WideProtocol::kSteward, 1, {}));
   EXPECT_TRUE(must_change(1, WideProtocol::kSteward, 0, {true, false}));
   EXPECT_FALSE(must_change(1, WideProtocol::kPbft, 0, {true, true}));
 }
 
 TEST_F(KeptKey, AnAbsentSiteMayHaveRenewedItsShares) {
+  begin_with_version_7();
   EXPECT_TRUE(must_change(1, WideProtocol::kSteward, 2, {}));
   EXPECT_FALSE(must_change(1, WideProtocol::kPaxos, 2, {}));
   now_.config.crypto.scheme = "ed25519-multi";

@@ -1,6 +1,7 @@
 #include "protocol/epochs/recovery_setting.h"
 
 #include "common/features.h"
+#include "protocol/epochs/renewal_setting.h"
 
 namespace steward::epochs {
 namespace {
@@ -25,8 +26,10 @@ std::string version_with_epoch_recovery() {
 std::string signed_cluster_file(const ClusterConfig& config, const ClusterConfig* before) {
   ClusterConfig frozen = config;
   frozen.epoch_recovery = false;
-  if (config.epoch_recovery) return to_toml(frozen) + kEpochRecoveryOn;
-  return to_toml(frozen) + (before != nullptr && before->epoch_recovery ? kEpochRecoveryOff : "");
+  const std::string interval = move_interval_to_comment(frozen, before);
+  const std::string file = to_toml(frozen) + interval;
+  if (config.epoch_recovery) return file + kEpochRecoveryOn;
+  return file + (before != nullptr && before->epoch_recovery ? kEpochRecoveryOff : "");
 }
 
 Result<ClusterConfig> read_signed_cluster_file(const std::string& file) {
@@ -35,6 +38,7 @@ Result<ClusterConfig> read_signed_cluster_file(const std::string& file) {
   if (config->epoch_recovery) {
     return bad_input(R"(the signed key 'recovery' must be "automatic" or "strict")");
   }
+  if (Status read = read_interval_from_comment(file, *config); !read) return read.error();
   config->epoch_recovery = has_line(file, kEpochRecoveryOn);
   return config;
 }

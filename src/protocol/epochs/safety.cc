@@ -10,6 +10,7 @@
 #include "protocol/epochs/chain_size.h"
 #include "protocol/epochs/long_hosts.h"
 #include "protocol/epochs/recovery_setting.h"
+#include "protocol/epochs/renewal_setting.h"
 
 namespace steward::epochs {
 namespace {
@@ -195,9 +196,9 @@ Status check_safety(const Chain& chain, const Proposal& proposal) {
   const Epoch& next = *proposal.next;
   for (const Status& status :
        {check_settings(now.config, next.config), check_recovery_setting(now, next),
-        check_keys_differ(next), check_members(chain, next), check_names(chain, next),
-        check_clients(now, next), check_chain_size(chain, proposal), check_long_hosts(next),
-        check_accountability(now.config.accountability, next)}) {
+        check_renewal_setting(now, next), check_keys_differ(next), check_members(chain, next),
+        check_names(chain, next), check_clients(now, next), check_chain_size(chain, proposal),
+        check_long_hosts(next), check_accountability(now.config.accountability, next)}) {
     if (!status) return status;
   }
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {

@@ -1,7 +1,7 @@
 steward_library(signing
   SOURCES jobs.cc share_keeper.cc sign_together.cc threshold_sign.cc deals.cc epoch_notes.cc
     key_renewal.cc share_epochs.cc lagging_servers.cc recovery_tasks.cc renewal_slot.cc
-    share_recovery.cc
+    share_recovery.cc interim_keys.cc
   DEPS steward_crypto steward_wire steward_common HEADERS wire JOINED)
 steward_test(signing
   SOURCES share_keeper_test.cc share_recovery_test.cc sign_together_test.cc lagging_servers_test.cc

@@ -12,6 +12,7 @@ steward_library(ordering
     steward/representative_pace.cc steward/update_waits.cc
     steward/kept_batches.cc steward/server_catch_up.cc steward/proposal_brake.cc
     convicts.cc last_leaders.cc shared_parts.cc
+    share_driver.cc steward/global_renewals.cc steward/global_renewal_driver.cc
     pace/beats.cc pace/debt.cc pace/impatience.cc pace/overtaking.cc pace/site_echoes.cc
     pace/slow_holders.cc pace/timeline.cc
     composed/leader_pace.cc composed/leader_site_pace.cc composed/link_arrivals.cc
@@ -38,4 +39,5 @@ steward_test(ordering
     composed/leader_pace_test.cc composed/leader_site_pace_test.cc composed/link_arrivals_test.cc
     composed/link_pace_test.cc composed/link_schedule_test.cc
     composed/brake_test.cc
+    steward/global_renewals_test.cc
   DEPS steward_ordering HEADERS wire JOINED)

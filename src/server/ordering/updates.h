@@ -19,11 +19,13 @@ inline site::UpdateKey key_of(const verify::CheckedUpdate& update) {
 }
 
 // Below their cluster version, older programs may still run, and would refuse a batch that holds a
-// clock report. No correct server makes one then.
-inline bool forwards_early_clock_report(const verify::Inbound& message, Rules rules) {
+// clock report or a step of a renewal. No correct server makes one then.
+inline bool forwards_too_early(const verify::Inbound& message, Rules rules) {
   const auto* in = std::get_if<verify::ForwardedUpdates>(&message);
-  return in != nullptr && !rules.has(Feature::kAgreedTime) &&
-         std::ranges::any_of(in->updates, &verify::CheckedUpdate::reports_clock);
+  return in != nullptr && std::ranges::any_of(in->updates, [rules](const auto& update) {
+           return (update.reports_clock && !rules.has(Feature::kAgreedTime)) ||
+                  (update.renews && !rules.has(Feature::kRenewalInGlobalOrder));
+         });
 }
 
 // Sends encoded updates in as few messages as the limits allow. `overdue` tells a leader that it

@@ -323,7 +323,7 @@ void WiredServer::on_server_message(const FromServer& input) {
   const ordering::Ordering* running = has_started_ ? ordering_.get() : nullptr;
   if (quarantine_.on_message(from, *input.message, running, execution_.has_ended())) return;
   if (!has_started_) return fetch_newer_snapshot(input);
-  if (ordering::forwards_early_clock_report(*input.message, execution_.rules())) return;
+  if (ordering::forwards_too_early(*input.message, execution_.rules())) return;
   if (const auto* in = std::get_if<verify::Introduced>(&*input.message)) {
     const wire::Introduction& body = in->body;
     if (body.has_digest_question()) return forks_.on_question(from, body.digest_question());
@@ -563,8 +563,10 @@ Result<std::unique_ptr<Server>> Server::open(Options options, const storage::Sto
   if (!options.chain) options.chain.emplace(options.config, options.keys);
   if (is_removed(options)) return std::unique_ptr<Server>(std::make_unique<Outsider>(options));
   if (is_outsider(options)) return open_joining_server(std::move(options), store);
+  ordering::Ordering::Options of_ordering{
+      .share = std::move(options.share), .restored = options.restored, .signer = options.signer};
   auto server = std::make_unique<WiredServer>(options, *options.chain);
-  const Status status = server->open({std::move(options.share), options.restored}, store);
+  const Status status = server->open(std::move(of_ordering), store);
   if (!status) return status.error();
   return std::unique_ptr<Server>(std::move(server));
 }

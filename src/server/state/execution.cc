@@ -39,6 +39,7 @@ void Execution::execute_update(BytesView item) {
   const auto decision = sessions_.decide(item, rules().has(Feature::kSessionOwners));
   if (!decision) return;
   const wire::Update& update = decision->update;
+  if (keys_ != nullptr && is_renewal_step(update, *keys_, rules())) return;
   if (decision->verdict == Sessions::Verdict::kExpired && makes_replies_) {
     replies_.push_back(sessions_.reply(decision->key, update.origin()).value());
   }

@@ -17,6 +17,14 @@ inline bool is_clock_report(const wire::Update& update, const crypto::KeyDirecto
          !keys.is_client(update.client());
 }
 
+// The ordering executes it (server/ordering/steward/global_renewals.h). Below its cluster version
+// it is an empty update too.
+inline bool is_renewal_step(const wire::Update& update, const crypto::KeyDirectory& keys,
+                            Rules rules) {
+  return update.session() == wire::kRenewalSession && rules.has(Feature::kRenewalInGlobalOrder) &&
+         !keys.is_client(update.client());
+}
+
 // The first release may have ordered updates with any fields, and they are executed again.
 inline UpdateKind kind_of(const wire::Update& update, bool is_operator, Rules rules) {
   if (!is_operator) return UpdateKind::kForService;

@@ -174,7 +174,7 @@ void Node::on_server_message(ServerId from, const verify::Inbound& message) {
   if (std::holds_alternative<verify::OtherEpoch>(message)) return exchange_.on_other_epoch(from);
   const ordering::Ordering* running = has_started_ ? &ordering_ : nullptr;
   if (quarantine_.on_message(from, message, running, table_.change().ended_at() > 0)) return;
-  if (!has_started_ || ordering::forwards_early_clock_report(message, table_.rules())) return;
+  if (!has_started_ || ordering::forwards_too_early(message, table_.rules())) return;
   const Overloaded take{
       [&](const verify::Reported& in) { on_report(from.server, in); },
       [&](const wire::TrustedSiteMessage& in) {

@@ -9,6 +9,7 @@
 #include "common/probe.h"
 #include "protocol/site/site_vote.h"
 #include "server/verify/chain_offer.h"
+#include "server/verify/renewal_step.h"
 #include "server/verify/verifier_parts.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
@@ -280,9 +281,13 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
   if (!outer) return outer.error();
   auto update = read_any<wire::Update>(outer->update(), "update");
   if (!update) return update.error();
-  const bool reports_clock = !keys_->is_client(update->client());
-  if (reports_clock) {
-    if (Status sound = check_clock_report(*update, outer->update()); !sound) return sound.error();
+  const bool is_from_server = !keys_->is_client(update->client());
+  const bool renews = is_from_server && update->session() == wire::kRenewalSession;
+  if (is_from_server) {
+    const Status sound =
+        renews ? check_renewal_step(*update, outer->update(), config_, *keys_, domain_)
+               : check_clock_report(*update, outer->update());
+    if (!sound) return sound.error();
   }
   // Of others it is an update like any other, as to the first release, which may have ordered some.
   if (wire::raises_rules(*update) && keys_->is_operator(update->client())) {
@@ -312,10 +317,11 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) cons
                        known.SerializeAsString(),
                        update->origin().substr(0, wire::kOriginBytes + 1),
                        update->restores() && keys_->is_operator(update->client()),
-                       reports_clock};
+                       is_from_server && !renews,
+                       renews};
 }
 
-// A server may sign nothing but its clock, so a compromised one cannot write to the service.
+// A server's updates have no payload, so a compromised one cannot write to the service.
 Status Verifier::check_clock_report(const wire::Update& update, BytesView encoded) const {
   const auto server = keys_->find_server(update.client());
   if (!server || !config_.sites[server->site].holds_state(server->server)) {

@@ -93,15 +93,7 @@ class EdgeTable : public VerifierTest {
     say(wire::KIND_INTRODUCTION, comparison, false, true);
   }
   // The site as one machine, in the composed architecture.
-  void say_as_machine() {
-    wire::Introduction start;
-    start.mutable_doubt()->set_nonce(1);
-    say(wire::KIND_INTRODUCTION, start, false, true);
-    start.mutable_sure()->set_nonce(1);
-    say(wire::KIND_INTRODUCTION, start);
-    wire::TimerExpired timer;
-    timer.set_generation(9);
-    say(wire::KIND_TIMER_EXPIRED, timer, true);
+  void say_renewals() {
     wire::RefreshMessage renewal;
     for (int i = 0; i < 3; ++i) {
       if (i == 0) renewal.mutable_deal()->set_deal("deal");
@@ -118,6 +110,17 @@ class EdgeTable : public VerifierTest {
     renewal.Clear();
     renewal.set_recovery("recovery");
     say(wire::KIND_REFRESH, renewal, true);
+  }
+  void say_as_machine() {
+    wire::Introduction start;
+    start.mutable_doubt()->set_nonce(1);
+    say(wire::KIND_INTRODUCTION, start, false, true);
+    start.mutable_sure()->set_nonce(1);
+    say(wire::KIND_INTRODUCTION, start);
+    wire::TimerExpired timer;
+    timer.set_generation(9);
+    say(wire::KIND_TIMER_EXPIRED, timer, true);
+    say_renewals();
     say(wire::KIND_SITE_DATA, site_data(1, {acknowledgement()}), false, true);
     wire::Proposals proposals;
     proposals.set_of_site(true);
@@ -381,6 +384,7 @@ class StewardEdge : public EdgeTable {
     say_about_views();
     say_about_order();
     say_introductions(true, true);
+    say_renewals();
     say_common(true);
   }
 

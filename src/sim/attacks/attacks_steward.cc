@@ -291,6 +291,9 @@ std::vector<StrategyPtr> draw_steward_strategies(const ClusterConfig& config,
   if (config.ordering.optimised && config.ordering.max_proposal_items > 0 && apart.below(3) > 0) {
     strategies.push_back(two_faced_representative());
   }
+  if (config.crypto.refresh_interval > Duration(0) && apart.below(4) != 0) {
+    strategies.push_back(lie_in_renewal());
+  }
   return strategies;
 }
 

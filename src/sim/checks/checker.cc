@@ -235,6 +235,7 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
     return;
   }
   if (!keys_->is_client(update.client())) {
+    if (!update.renewal().empty()) return;  // It must change nothing that a client can see.
     ++first_.clock_reports_;
     return first_.reference_->report_clock(sequence, update, config_, *keys_);
   }

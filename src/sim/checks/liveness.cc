@@ -215,8 +215,8 @@ void run_until_epoch(World& world, std::uint32_t epoch) {
 }
 
 void demand_share_recovery(World& world, ServerId server, Duration bound) {
-  // A change may have led to the Steward protocol, which neither renews nor recovers shares.
-  if (world.chain().current().config.wide == WideProtocol::kSteward) return;
+  const bool is_integrated = world.chain().current().config.wide == WideProtocol::kSteward;
+  if (is_integrated && !world.checker().rules().has(Feature::kRenewalInGlobalOrder)) return;
   world.inject(Crash{server});
   world.machine(server).lose_share();
   world.inject(Restart{server});
@@ -232,8 +232,15 @@ bool demand_missed_shares(World& world, Duration bound) {
   const Duration renewal = config.crypto.refresh_interval + kPhasesOfRenewal * config.timeouts.link;
   world.run_for(renewal);
   world.heal();
+  // The Steward protocol needs the signatures of the sites to order the complaints.
+  const bool is_integrated = world.chain().current().config.wide == WideProtocol::kSteward;
+  for (const auto& [id, machine] : world.machines()) {
+    if (is_integrated && machine->is_corrupt()) world.inject(Crash{id});
+  }
   world.run_for(renewal);  // Until a server has caught up, it takes its old share for current.
-  return demand_shares(world, {}, bound) && world.settle(bound);
+  if (!demand_shares(world, {}, bound)) return false;
+  if (is_integrated) world.heal();
+  return world.settle(bound);
 }
 
 void demand_catching_up(World& world, ServerId server, Duration bound) {

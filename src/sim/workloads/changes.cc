@@ -86,11 +86,13 @@ DrawnChange resize_site(const World& world, SiteId site) {
           }};
 }
 
-// The Steward protocol refuses two settings, which return with any other protocol.
-void set_wide_protocol(ClusterConfig& config, WideProtocol wide, const ClusterConfig& first) {
+// The Steward protocol refuses up to two settings, which return with any other protocol.
+void set_wide_protocol(ClusterConfig& config, WideProtocol wide, const World& world) {
+  const ClusterConfig& first = world.config();
   const bool is_integrated = wide == WideProtocol::kSteward;
+  const bool renews = !is_integrated || world.checker().rules().has(Feature::kRenewalInGlobalOrder);
   config.wide = wide;
-  config.crypto.refresh_interval = is_integrated ? Duration(0) : first.crypto.refresh_interval;
+  config.crypto.refresh_interval = renews ? first.crypto.refresh_interval : Duration(0);
   config.timeouts.wide_view_change = is_integrated ? Duration(0) : first.timeouts.wide_view_change;
 }
 
@@ -98,9 +100,9 @@ DrawnChange add_or_remove_site(const World& world, SiteId like) {
   const ClusterConfig& first = world.config();
   const auto added = static_cast<SiteId>(first.sites.size());
   if (world.chain().current().config.sites.size() > added) {
-    return {"remove a site", [added, &first](Draft& draft, const NewKey&) {
+    return {"remove a site", [added, &world](Draft& draft, const NewKey&) {
               draft.remove_site(added);
-              set_wide_protocol(draft.config(), first.wide, first);
+              set_wide_protocol(draft.config(), world.config().wide, world);
             }};
   }
   return {"add a site", [model = first.sites[like]](Draft& draft, const NewKey& new_key) {
@@ -122,8 +124,8 @@ bool has_renewed_shares(const World& world) {
 
 DrawnChange change_wide_protocol(const World& world, WideProtocol wide) {
   return {fmt::format("change to wide {}", to_string(wide)),
-          [wide, &first = world.config()](Draft& draft, const NewKey&) {
-            set_wide_protocol(draft.config(), wide, first);
+          [wide, &world](Draft& draft, const NewKey&) {
+            set_wide_protocol(draft.config(), wide, world);
           }};
 }
 

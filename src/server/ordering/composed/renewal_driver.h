@@ -3,11 +3,9 @@
 // them. Not thread-safe.
 #pragma once
 
-#include <map>
-
-#include "protocol/signing/share_keeper.h"
 #include "protocol/site/event_queue.h"
 #include "protocol/site/logical_machine.h"
+#include "server/ordering/share_driver.h"
 #include "server/ordering/site_signer.h"
 #include "server/step/replicated_state.h"
 
@@ -15,9 +13,6 @@ namespace steward::ordering {
 
 class RenewalDriver {
  public:
-  // So many costly messages of one peer are checked in vain in each period of the timer.
-  static constexpr std::uint32_t kMaxChecksInVain = 4;
-
   // All references outlive this object.
   RenewalDriver(crypto::SiteKeySharePtr share, const site::LogicalMachine& machine,
                 const step::OrderState& order, site::EventQueue& queue, SiteSigner& signer,
@@ -29,24 +24,22 @@ class RenewalDriver {
   void on_message(ServerId from, const verify::RefreshReceived& in);
   void on_command(const Bytes& event);
   void on_result(const site::SigningResult& result);
-  void on_timer();  // TimerClass::kRefresh
+  void on_timer() { shares_.on_timer(machine_.key_refresh()); }  // TimerClass::kRefresh
 
-  void add_status(wire::StatusReply& reply) const;
-  void check_invariants() const;
+  void add_status(wire::StatusReply& reply) const {
+    shares_.add_status(machine_.key_refresh(), reply);
+  }
+  void check_invariants() const { shares_.check_invariants(); }
 
  private:
   bool enqueue(const Bytes& event);  // false if it is of no use now
-  void perform(site::KeeperActions actions);
 
   const site::LogicalMachine& machine_;
   const step::OrderState& order_;
   site::EventQueue& queue_;
   SiteSigner& signer_;
-  EvidenceKeeper& evidence_;
   step::Outbox& box_;
-  site::ShareKeeper keeper_;
-  step::Timer timer_;
-  std::map<ServerIndex, std::uint32_t> checks_in_vain_;
+  ShareDriver shares_;
 };
 
 }  // namespace steward::ordering

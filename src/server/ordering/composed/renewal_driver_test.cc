@@ -32,13 +32,13 @@ TEST_F(KeyRenewalTest, GivesTheSignerItsKeys) {
 
 TEST_F(KeyRenewalTest, ChecksFewUselessDealsOfOnePeerInEachPeriod) {
   for (int i = 0; i < 10; ++i) renewal_.on_message({0, 2}, late_deal());
-  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), RenewalDriver::kMaxChecksInVain);
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), ShareDriver::kMaxChecksInVain);
   renewal_.on_message({0, 3}, late_deal());
-  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), RenewalDriver::kMaxChecksInVain + 1);
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), ShareDriver::kMaxChecksInVain + 1);
   ASSERT_TRUE(timer(step::TimerClass::kRefresh).has_value());
   renewal_.on_timer();
   renewal_.on_message({0, 2}, late_deal());
-  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), RenewalDriver::kMaxChecksInVain + 2);
+  EXPECT_EQ(box_.counters().value(counters::kUselessRenewal), ShareDriver::kMaxChecksInVain + 2);
   EXPECT_TRUE(queue_.empty());
 }
 

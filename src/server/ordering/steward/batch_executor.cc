@@ -150,12 +150,14 @@ void BatchExecutor::execute(const std::vector<agreement::Commit>& commits) {
     if (sequence <= state_.order.executed()) continue;  // The snapshot already holds it.
     const std::uint64_t before_batch = state_.order.updates();
     state_.application.execute(sequence, batch);
+    parts_.renewals.execute(*batch);
     count_new_updates(*batch, state_.order.updates() - before_batch);
     if (parts_.pool.on_executed(*batch)) served = true;
     if (!replaying_) parts_.transit.committed(*batch);
     parts_.flow.on_ordered(sequence, *batch);
     if (sequence % epoch_.cluster.ordering.checkpoint_interval == 0) {
-      const crypto::Digest digest = state_.checkpoints.take(sequence, {}, replaying_);
+      const crypto::Digest digest =
+          state_.checkpoints.take(sequence, parts_.renewals.collect(), replaying_);
       unreported_.emplace_back(hierarchy::CheckpointTaken{sequence, digest});
     }
   }
@@ -190,8 +192,8 @@ void BatchExecutor::on_fetched(const step::Fetched& fetched) {
   if (!fetched.certificate) return;
   if (!wants(*checkpoint_in(*fetched.certificate))) return state_.transfers.discard();
   probe<"server of Steward installs a snapshot">();
-  state_.transfers.install({});
-  STEWARD_CHECK(state_.order.executed() == fetched.certificate->sequence());
+  const bool loaded = parts_.renewals.load(state_.transfers.install({}));
+  STEWARD_CHECK(loaded && state_.order.executed() == fetched.certificate->sequence());
   parts_.pool.forget_settled();
   report_installed(*fetched.certificate);
   step(hierarchy::Progressed{state_.order.updates()});

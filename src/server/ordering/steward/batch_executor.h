@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "server/ordering/flow_control.h"
+#include "server/ordering/steward/global_renewals.h"
 #include "server/ordering/steward/site_messages.h"
 #include "server/ordering/steward/update_pool.h"
 
@@ -26,6 +27,7 @@ class BatchExecutor {
     const PromiseGuard& guard;
     SiteMessages& messages;
     UpdatePool& pool;
+    GlobalRenewals& renewals;
   };
 
   // These count the updates that were executed for the first time, and the batches that held any.

@@ -28,7 +28,9 @@ class BatchExecutorTest : public PartTest {
   PromiseGuard guard_{epoch_, state_, gate_, start_wait_, box_};
   SiteMessages messages_{epoch_, signing_, signer_, box_};
   UpdatePool pool_{epoch_, state_, window_, transit_, box_};
-  BatchExecutor executor_{epoch_, {transit_, flow_, guard_, messages_, pool_}, state_.all(), box_};
+  GlobalRenewals renewals_{epoch_, state_.application, state_, box_};
+  BatchExecutor executor_{
+      epoch_, {transit_, flow_, guard_, messages_, pool_, renewals_}, state_.all(), box_};
 };
 
 TEST_F(BatchExecutorTest, APrePrepareIsAPromiseToTheWholeSite) {

@@ -30,33 +30,33 @@ IntegratedOrdering::IntegratedOrdering(const EpochConfig& epoch, Options options
                                        const step::layout::Stored& stored,
                                        step::ReplicatedState state, step::Outbox& box)
     : epoch_(epoch),
-      state_(state),
+      renewals_(epoch, state.application, state.order, box),
+      state_{state.application, renewals_, state.replies, state.checkpoints, state.transfers},
       box_(box),
-      share_(std::move(options.share)),
       shared_(epoch, stored, options.restored, global_empty_batches(epoch.cluster), box),
-      guard_(epoch, state.order, gate_, start_wait_, box),
+      guard_(epoch, renewals_, gate_, start_wait_, box),
       messages_(epoch, signing_, signer_, box),
-      pool_(epoch, state.order, window_, transit_, box),
-      executor_(epoch, {transit_, flow_, guard_, messages_, pool_}, state, box),
-      catch_up_(epoch, state.order, options.backlog, executor_, box),
+      pool_(epoch, renewals_, window_, transit_, box),
+      executor_(epoch, {transit_, flow_, guard_, messages_, pool_, renewals_}, state_, box),
+      catch_up_(epoch, renewals_, options.backlog, executor_, box),
       brake_(epoch.cluster, epoch.self.site, box),
-      waits_(epoch, state.order, pool_, window_, box),
-      pace_(epoch, waits_, shared_, box) {
+      waits_(epoch, renewals_, pool_, window_, box),
+      pace_(epoch, waits_, shared_, box),
+      renewal_(epoch, std::move(options.share), std::move(options.signer), renewals_, signer_,
+               evidence_, box) {
   evidence_.load(stored.evidence);
 }
 
 // --- starting
 
-// This ordering has no pages, and its snapshots are numbered by the global order.
-bool IntegratedOrdering::load(const step::OrderingPages& /*pages*/) {
+// The snapshots are numbered by the global order.
+bool IntegratedOrdering::load(const step::OrderingPages& pages) {
   const step::Checkpoints::Stored stored = state_.checkpoints.stored();
-  return stored.executed == stored.sequence;
+  return stored.executed == stored.sequence && renewals_.load(pages);
 }
 
 void IntegratedOrdering::replay() {
-  const bool can_sign = share_ != nullptr && share_->epoch() == epoch_.site_key()->epoch();
-  signer_.set_keys(std::make_shared<const site::SigningKeys>(
-      site::SigningKeys{epoch_.site_key(), can_sign ? share_ : nullptr}));
+  renewal_.start();
   executor_.replay();
 }
 
@@ -115,6 +115,7 @@ void IntegratedOrdering::receive(ServerId from, const verify::Inbound& message) 
         if (is_current(from, in.life)) signer_.on_share(from, in);
       },
       [&](const wire::ShareRequest& in) { messages_.on_share_request(from, in, progress().aru); },
+      [&](const verify::RefreshReceived& in) { renewal_.on_message(from, in); },
       [&](const verify::Accusation& in) { evidence_.on(from, in); },
       [&](const auto& /*other*/) { box_.count(counters::kOtherComposition); }};
   std::visit(take, message);
@@ -192,7 +193,7 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
     case Own::kLeaderPace:
       return pace_.on_timer(pace_position());
     case Own::kRefresh:
-      return;
+      return renewal_.on_timer(timer.number);
   }
 }
 
@@ -210,12 +211,12 @@ void IntegratedOrdering::on_core_timer(step::TimerName timer) {
 void IntegratedOrdering::on_signing_result(const site::SigningResult& result) {
   shared_.beats.on_signing_result(result);
   for (const site::StatementId& group : signer_.on_result(result)) messages_.on_signed(group);
+  renewal_.on_result(result);
 }
 
-// A renewal needs an order of events within the site, which this protocol does not have.
-std::uint64_t IntegratedOrdering::renew_keys(const Bytes& /*command*/) {
-  box_.count(counters::kNoRenewal);
-  return share_->epoch();
+std::uint64_t IntegratedOrdering::renew_keys(const Bytes& command) {
+  renewal_.on_command(command);
+  return renewals_.own().key()->epoch();
 }
 
 void IntegratedOrdering::declare_gone(const wire::GoneRequest& statement) {
@@ -253,7 +254,10 @@ void IntegratedOrdering::finish_step() {
   follow_term();
   if (pool_.follow_leader(progress())) messages_.on_new_views();
 
-  // 3. A wish for a checkpoint makes empty batches due, and the leader proposes what is due.
+  // 3. The renewal may have a step, a wish for a checkpoint makes empty batches due, and the leader
+  // proposes what is due.
+  const auto& own_step = renewal_.finish_step();
+  if (own_step && !pool_.knows(key_of(*own_step))) (void)submit(*own_step);
   ask_for_checkpoint();
   empty_batches_.finish_step(position());
   propose();
@@ -417,11 +421,7 @@ void IntegratedOrdering::add_status(wire::StatusReply& reply) const {
   reply.set_wide_view(now.view.global);
   reply.set_wide_changing(now.waits_for_global || !now.global_installed);
   reply.set_leader_site(now.leader_site);
-  const crypto::SitePublicKey& key = *epoch_.site_key();
-  reply.set_site_key_scheme(key.scheme());
-  reply.set_share_epoch(key.epoch());
-  reply.set_share_dealing(crypto::dealing_of(key));
-  reply.set_own_share_epoch(share_->epoch());
+  renewal_.add_status(reply);
   flow_.add_status(reply);
   evidence_.add_status(reply);
   gate_.add_status(reply);
@@ -435,6 +435,7 @@ void IntegratedOrdering::add_status(wire::StatusReply& reply) const {
 
 void IntegratedOrdering::add_core_counters(wire::StatusReply& reply) const {
   wire::add_counters(reply, "hierarchy.", executor_.core().rejections());
+  wire::add_counters(reply, "machine.", renewals_.rejections());
 }
 
 void IntegratedOrdering::check_invariants() const {
@@ -443,6 +444,8 @@ void IntegratedOrdering::check_invariants() const {
   messages_.check_invariants();
   pool_.check_invariants();
   executor_.check_invariants();
+  renewals_.check_invariants();
+  renewal_.check_invariants();
 }
 
 }  // namespace steward::ordering

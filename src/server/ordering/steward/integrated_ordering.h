@@ -8,6 +8,7 @@
 #include "server/ordering/ordering.h"
 #include "server/ordering/shared_parts.h"
 #include "server/ordering/steward/batch_executor.h"
+#include "server/ordering/steward/global_renewal_driver.h"
 #include "server/ordering/steward/proposal_brake.h"
 #include "server/ordering/steward/representative_pace.h"
 #include "server/ordering/steward/server_catch_up.h"
@@ -80,9 +81,9 @@ class IntegratedOrdering final : public Ordering {
   void expect_work();
 
   const EpochConfig& epoch_;
-  const step::ReplicatedState state_;
+  GlobalRenewals renewals_;
+  const step::ReplicatedState state_;  // Its `order` is `renewals_`.
   step::Outbox& box_;
-  const crypto::SiteKeySharePtr share_;
 
   // The parts that both architectures have.
   SharedParts shared_;
@@ -106,6 +107,7 @@ class IntegratedOrdering final : public Ordering {
   ProposalBrake brake_;
   UpdateWaits waits_;
   RepresentativePace pace_;
+  GlobalRenewalDriver renewal_;
 
   // As the core was last told:
   bool work_expected_ = false;
