@@ -1,4 +1,4 @@
-"""A change that cannot keep a site's renewed key shares deals real new ones."""
+"""Real key shares are renewed before and after a change to the Steward protocol."""
 
 import unittest
 

@@ -27,7 +27,7 @@ std::optional<std::string> commented_interval(const std::string& file) {
 std::string move_interval_to_comment(ClusterConfig& config, const ClusterConfig* before) {
   const bool is_hidden = renews_under_steward(config);
   if (!is_hidden && (before == nullptr || !renews_under_steward(*before))) return {};
-  const std::string interval = format_duration(config.crypto.refresh_interval);
+  const std::string interval = config::format_duration(config.crypto.refresh_interval);
   if (is_hidden) config.crypto.refresh_interval = Duration(0);
   return std::string(kIntervalComment) + interval + "\n";
 }
@@ -39,7 +39,7 @@ Status read_interval_from_comment(const std::string& file, ClusterConfig& config
   }
   const auto text = commented_interval(file);
   if (!text) return {};
-  const auto interval = parse_duration(*text);
+  const auto interval = config::parse_duration(*text);
   if (!interval) return bad_input("the signed interval between renewals is not a duration");
   config.crypto.refresh_interval = *interval;
   return check_cluster_config(config);
