@@ -67,8 +67,8 @@ EarlyRetraction::Verdict EarlyRetraction::judge(const KeyRenewal& renewal, Serve
   const ServerIndex dealer = complaint.dealer();
   const crypto::ShareEpoch epoch = complaint.share_epoch();
   const Rules rules = Rules::first_with(Feature::kRenewalInGlobalOrder);
-  if (proofs_.contains(dealer) ||
-      renewal.deals().refuse_complaint(holder, complaint, rules) != nullptr ||
+  const Refusal refusal = renewal.deals().refuse_complaint(holder, complaint, rules);
+  if (refusal != nullptr || proofs_.contains(dealer) ||
       !has_deal(standing_deals(renewal.epochs()), epoch, dealer)) {
     return Verdict::kNeedless;
   }
