@@ -370,6 +370,14 @@ class Refusing(SnapshotCase):
                       self.steward(older, "backup", "--snapshot", self.directory / "old", code=3))
         self.assertEqual(list(self.directory.glob("old*")), [])
 
+    def test_a_cluster_of_version_7_takes_no_newer_snapshot(self):
+        self.small_snapshot(self.cluster("paxos", "single", 1))
+        older = self.cluster("paxos", "single", 1, keygen=("--rules=7",))
+        self.assertIn("rules --raise", self.steward(older, "restore", self.snapshot, code=3))
+        self.assertNotIn("a restore begins", older.log(0, 0))
+        self.steward(older, "rules", "--raise")
+        self.assertIn("is restored", self.steward(older, "restore", self.snapshot))
+
     def test_a_site_that_cannot_order_warns(self):
         cluster = self.cluster("paxos", "pbft", 1)
         self.small_snapshot(cluster)

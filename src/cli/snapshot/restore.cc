@@ -10,10 +10,12 @@
 #include "cli/client/site_client.h"
 #include "cli/commands.h"
 #include "cli/snapshot/snapshot_files.h"
+#include "common/features.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "process/service_setup.h"
 #include "server/state/backup/restore_steps.h"
+#include "server/state/page_keys.h"
 
 namespace steward::cli {
 namespace {
@@ -70,9 +72,22 @@ class StepSender {
     const bool is_restored = is_done() && progress_.id() == id_ && !progress_.is_used();
     const bool is_new = !judges_emptiness(progress_) && !is_done() && !has_ended();
     if (!is_restored && !is_new && !progress_.is_empty()) return refusal();
+    is_of_older_version_ = !judges_emptiness(progress_);
     if (progress_.id() != id_) progress_.Clear();
     if (next() > 0 && !is_done()) process::remark("continuing an interrupted restore\n");
     return {};
+  }
+
+  // A cluster of an older version may still have servers of an older release, which read a newer
+  // state differently or not at all.
+  Status check_version(Rules of_snapshot) const {
+    static_assert(Rules::first_with(Feature::kRestoreIntoEmptyStore).is(Rules::newest()),
+                  "Clusters must report their version to tell later ones apart.");
+    if (!is_of_older_version_ || !of_snapshot.has(Feature::kRestoreIntoEmptyStore)) return {};
+    return bad_input(fmt::format(
+        "the snapshot has cluster version {}, and this cluster an older one: run `steward rules "
+        "--raise` first",
+        of_snapshot.number()));
   }
 
   Status send(const std::deque<wire::RestoreStep>& steps) {
@@ -137,6 +152,7 @@ class StepSender {
   SiteClient& client_;
   const Bytes id_;
   RestoreProgress progress_;
+  bool is_of_older_version_ = false;
 };
 
 Status check_accountability(const Snapshot& snapshot, const ClusterConfig& config) {
@@ -166,8 +182,17 @@ Status send_snapshot(const Snapshot& snapshot, const Bytes& history, SiteClient&
   StepSender sender(client, steps.id());
   if (Status begun = sender.begin(history); !begun) return begun;
   if (!sender.is_done()) {
-    const auto send = [&] { return sender.send(steps.take()); };
-    if (Status sent = snapshot.read("restoring", steps.visitor(), send); !sent) return sent;
+    Status fits;
+    state::SnapshotWalk::Visitor visitor = steps.visitor();
+    visitor.page = [&, next = visitor.page](PageKey key, BytesView content) {
+      wire::ExecutionPage execution;
+      if (key == state::kExecutionPage && execution.ParseFromString(Bytes(content))) {
+        fits = sender.check_version(Rules(execution.rules()));
+      }
+      next(key, content);
+    };
+    const auto send = [&] { return fits ? sender.send(steps.take()) : fits; };
+    if (Status sent = snapshot.read("restoring", visitor, send); !sent) return sent;
     steps.finish();
     if (Status sent = send(); !sent) return sent;
   }

@@ -14,7 +14,7 @@ namespace steward::cli {
 
 class SizeCounter {
  public:
-  // Both are of the first epoch of the snapshot's cluster.
+  // The settings are those of the snapshot's epoch, and the keys those of its cluster's first.
   SizeCounter(const AccountabilityConfig& accountability, const crypto::KeyDirectory& keys);
 
   // The visitor counts, and then calls `next`. The walk must end before this object does.
