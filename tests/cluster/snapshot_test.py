@@ -378,6 +378,19 @@ class Refusing(SnapshotCase):
         self.steward(older, "rules", "--raise")
         self.assertIn("is restored", self.steward(older, "restore", self.snapshot))
 
+    def test_an_archive_tells_a_restored_graph_from_one_of_the_same_epoch(self):
+        old = self.cluster("paxos", "single", 1)
+        self.steward(old, "cluster", "set", "timeouts.fair=30s")
+        self.steward(old, "graph", "start")
+        self.small_snapshot(old)
+        new = self.cluster("paxos", "single", 1, ("accountability = true",))
+        self.steward(new, "restore", self.snapshot)
+        archive = "graph", "archive", "--out", self.directory / "archive"
+        self.assertIn("started in epoch 2", self.steward(new, *archive))
+        self.steward(new, "graph", "stop")
+        self.assertIn("Epoch 2 is in force", self.steward(new, "graph", "start"))
+        self.assertIn("another folder", self.steward(new, *archive, code=3))
+
     def test_a_site_that_cannot_order_warns(self):
         cluster = self.cluster("paxos", "pbft", 1)
         self.small_snapshot(cluster)

@@ -56,7 +56,9 @@ Result<Cells> ExportedUpdates::cells_of(const audit::UpdateInfo& update) const {
 }
 
 Status ExportedUpdates::check_same_graph(const audit::Overview& overview) const {
-  if (nodes_ == 0 || overview.start_epoch() == start_.epoch) return {};
+  // A restored graph names an epoch of another cluster, so two graphs can have the same epoch.
+  const bool is_same = overview.start_epoch() == start_.epoch && overview.start() == start_.update;
+  if (nodes_ == 0 || is_same) return {};
   return bad_input(fmt::format(
       "the cluster's graph was started anew in epoch {}, and the updates so far are those of "
       "another one: begin again, and give an archive another folder",
