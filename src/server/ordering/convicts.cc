@@ -35,10 +35,16 @@ void Convicts::tell(std::vector<ServerId> to) {
   box_.send(std::move(to), wire::KIND_PACE, message);
 }
 
-// Each list has at most f entries, so the lists of a whole site cannot convict all of its servers.
+// A sender may name at most f servers in all its lists together. A Byzantine site could otherwise
+// name each peer of a link in its turn, and have the link's messages sent again without a pause.
 void Convicts::on_message(ServerId from, const wire::Convicted& message) {
-  if (std::cmp_greater(message.servers_size(), epoch_.cluster.sites[from.site].faults)) return;
-  heard_[from] = {message.servers().begin(), message.servers().end()};
+  const std::uint32_t faults = epoch_.cluster.sites[from.site].faults;
+  if (std::cmp_greater(message.servers_size(), faults)) return;
+  std::set<ServerIndex> list(message.servers().begin(), message.servers().end());
+  std::set<ServerIndex>& named = ever_named_[from];
+  if (named.size() <= faults) named.insert(list.begin(), list.end());
+  if (named.size() > faults) list.clear();
+  heard_[from] = std::move(list);
 }
 
 void Convicts::on_link_question(ServerId from) {

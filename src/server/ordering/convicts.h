@@ -48,7 +48,8 @@ class Convicts {
   bool acts_ = false;  // The cluster version has the feature, and no operator has turned it off.
   std::optional<std::set<ServerIndex>> told_;
   std::optional<View> told_in_;
-  std::map<ServerId, std::set<ServerIndex>> heard_;  // It holds the last list of each sender.
+  std::map<ServerId, std::set<ServerIndex>> heard_;       // It holds the last list of each sender.
+  std::map<ServerId, std::set<ServerIndex>> ever_named_;  // It stops growing beyond f servers.
 };
 
 }  // namespace steward::ordering

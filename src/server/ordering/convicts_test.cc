@@ -109,6 +109,18 @@ TEST_F(ConvictsTest, BelievesOnlyWhatACorrectServerOfAnotherSiteSays) {
   EXPECT_TRUE(convicts_.of_other_sites().empty());
 }
 
+TEST_F(ConvictsTest, AByzantineSiteCannotNameEachOfItsServersInTurn) {
+  std::set<ServerId> convicted;
+  for (ServerIndex named = 0; named < 4; ++named) {
+    for (ServerIndex sender = 0; sender < 4; ++sender) {
+      hear({1, sender}, {});
+      hear({1, sender}, {named});
+    }
+    convicted.merge(convicts_.of_other_sites());
+  }
+  EXPECT_EQ(convicted, (std::set<ServerId>{{1, 0}}));
+}
+
 TEST_F(ConvictsTest, SkipsAViewOnlyTogetherWithAQuorum) {
   hear({0, 0}, {2});
   convict(2);

@@ -36,10 +36,12 @@ void ConvictCheck::before_step(const replica::Input& input) {
   if (pace == nullptr || !pace->has_convicted()) return;
   // A server that has not started, or still has an older version, drops the list.
   const auto& servers = pace->convicted().servers();
+  const std::uint32_t faults = config_.sites[in->from.site].faults;
   lists_[in->from].clear();
-  if (takes_lists_ && std::cmp_less_equal(servers.size(), config_.sites[in->from.site].faults)) {
-    lists_[in->from] = {servers.begin(), servers.end()};
-  }
+  if (std::cmp_greater(servers.size(), faults)) return;
+  std::set<ServerIndex>& named = ever_named_[in->from];
+  named.insert(servers.begin(), servers.end());
+  if (takes_lists_ && named.size() <= faults) lists_[in->from] = {servers.begin(), servers.end()};
 }
 
 void ConvictCheck::after_step(const step::Output& output, replica::Server& server) {

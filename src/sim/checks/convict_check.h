@@ -56,6 +56,7 @@ class ConvictCheck {
   bool has_promised_ = false;  // since the last look
   std::map<SiteId, Link> links_;
   std::map<ServerId, std::set<ServerIndex>> lists_;
+  std::map<ServerId, std::set<ServerIndex>> ever_named_;
 };
 
 }  // namespace steward::sim
