@@ -38,6 +38,11 @@ class Site {
     machines_[server].start(batch, statement(batch), actions);
     apply(server, std::move(actions));
   }
+  void set_keys(ServerIndex server, SigningKeysPtr keys) {
+    SigningActions actions;
+    machines_[server].set_keys(std::move(keys), actions);
+    apply(server, std::move(actions));
+  }
   void start_all(BatchNumber batch = kBatch) {
     for (ServerIndex server = 0; server < servers_; ++server) start(server, batch);
   }
@@ -320,17 +325,34 @@ TEST(ThresholdSign, AShareForAnotherRootCountsForNothingAndIsNoGuilt) {
   EXPECT_EQ(site[0].guilty(), std::set<ServerIndex>{});
 }
 
+SigningKeysPtr renewed(const SigningKeys& old, const char* dealing) {
+  const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*old.key);
+  const std::vector<crypto::Deal> deals = {{0, "", crypto::ideal_deal(dealing, 4, {})}};
+  const auto next = key.renewed(1, deals);
+  const auto share = std::get<0>(key.renew_share(*old.share, next, deals));
+  return std::make_shared<const SigningKeys>(SigningKeys{next, share});
+}
+
+TEST(ThresholdSign, ForgetsItsSharesWhenOnlyTheDealingChanges) {
+  Site site(4, 3);
+  std::vector<SigningKeysPtr> later;
+  for (ServerIndex server = 0; server < 4; ++server) {
+    later.push_back(renewed(*site[server].keys(), "another"));
+    site.set_keys(server, renewed(*site[server].keys(), "one"));
+  }
+  site.start_all();
+  for (ServerIndex server = 0; server < 4; ++server) site.set_keys(server, later[server]);
+  site.want(3);
+  site.retry(3);
+  EXPECT_NE(site[3].signature(kBatch), nullptr);
+  EXPECT_TRUE(site[3].guilty().empty());
+  EXPECT_EQ(site.combinations, 1);
+}
+
 TEST(ThresholdSign, SharesOfAnotherDealingOfTheEpochAreNoGuilt) {
   Site site(4, 3);
   for (ServerIndex server = 0; server < 4; ++server) {
-    const SigningKeysPtr old = site[server].keys();
-    const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*old->key);
-    const std::vector<crypto::Deal> deals = {
-        {0, "", crypto::ideal_deal(server == 1 ? "one" : "another", 4, {})}};
-    const auto next = key.renewed(1, deals);
-    const auto share = std::get<0>(key.renew_share(*old->share, next, deals));
-    SigningActions actions;
-    site[server].set_keys(std::make_shared<const SigningKeys>(SigningKeys{next, share}), actions);
+    site.set_keys(server, renewed(*site[server].keys(), server == 1 ? "one" : "another"));
   }
   site.start_all();
   for (ServerIndex server = 0; server < 4; ++server) {
