@@ -34,8 +34,9 @@ std::set<ServerId> ignored_servers(const ClusterConfig& config, const Statuses& 
   std::map<ServerId, std::uint32_t> ignored_by;
   std::set<ServerId> ignored;
   for (const auto& [id, status] : statuses) {
+    if (is_executor(config, id)) continue;
     const Quorums site = config.sites[id.site].quorums();
-    for (ServerIndex peer = 0; site.byzantine && peer < site.peers; ++peer) {
+    for (ServerIndex peer = 0; peer < site.peers; ++peer) {
       if (peer == id.server || !ignores(status, peer)) continue;
       if (++ignored_by[{id.site, peer}] == site.one_correct()) ignored.insert({id.site, peer});
     }

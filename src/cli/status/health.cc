@@ -105,8 +105,7 @@ std::vector<std::string> find_accused(const epochs::Epoch& epoch, const Statuses
 }
 
 // A single server may lie about whom it ignores, so its word names only itself.
-std::vector<std::string> find_ignored(const epochs::Epoch& epoch, const Statuses& statuses,
-                                      const Reach& reach) {
+std::vector<std::string> find_ignored(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::vector<std::string> problems;
   std::set<SiteId> sites;
   for (const ServerId id : ignored_servers(epoch.config, statuses)) {
@@ -117,10 +116,11 @@ std::vector<std::string> find_ignored(const epochs::Epoch& epoch, const Statuses
         epoch.member(id).label()));
   }
   for (const auto& [id, status] : statuses) {
-    if (sites.contains(id.site) || !reach.able(id.site).empty()) continue;
+    if (sites.contains(id.site)) continue;
     if (std::ranges::none_of(status.evidence(), &wire::Evidence::ignored)) continue;
     problems.push_back(fmt::format(
-        "server {} says that it ignores a convicted peer: restart it with --hear-convicted",
+        "server {} says that it ignores a convicted peer, which `steward status --json` names; if "
+        "the site has no quorum without that peer, restart this server with --hear-convicted",
         epoch.member(id).label()));
   }
   return problems;
@@ -479,7 +479,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
                       find_different(epoch, statuses),
                       find_diverged(epoch, holders, health.diverged),
                       find_accused(epoch, voters, health.faulty),
-                      find_ignored(epoch, voters, reach),
+                      find_ignored(epoch, voters),
                       find_accused_sites(config, voters, health.faulty_sites),
                       find_shareless(epoch, voters),
                       find_paused_renewals(config, voters),

@@ -202,10 +202,10 @@ TEST(Health, SaysThatAServerIsIgnoredAndHowToHearItAgain) {
   wire::Evidence& evidence = *statuses[{1, 0}].add_evidence();
   evidence.set_server(2);
   evidence.set_ignored(true);
-  EXPECT_TRUE(judge(abc(), statuses).problems.empty());  // It may lie.
-  Statuses stuck = statuses;
-  stuck.erase({1, 1});
-  EXPECT_TRUE(judge(abc(), stuck).problems.back().starts_with(named("server <1.0> says that it")));
+  const Health doubtful = judge(abc(), statuses);  // It may lie, so only it is named.
+  ASSERT_EQ(doubtful.problems.size(), 1U);
+  EXPECT_TRUE(doubtful.problems.back().starts_with(named("server <1.0> says that it")));
+  EXPECT_TRUE(doubtful.healthy);
   *statuses[{1, 3}].add_evidence() = evidence;
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.problems.at(1).starts_with(named("server <1.2> is ignored by its site")));
