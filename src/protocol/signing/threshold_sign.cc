@@ -232,6 +232,8 @@ void ThresholdSign::on_result(const SigningResult& result, SigningActions& actio
 void ThresholdSign::on_share_made(const ShareMade& made, SigningActions& actions) {
   const auto it = entries_.find(made.id);
   if (it == entries_.end() || !it->second.statement || made.epoch != keys_->epoch()) return;
+  // Its job began with another dealing of this epoch. The peers would take it for a wrong share.
+  if (!keys_->share) return;
   Entry& entry = it->second;
   const bool first = !entry.shares.contains(options_.self);
   PeerShare& own = entry.shares[options_.self];

@@ -362,6 +362,30 @@ TEST(ThresholdSign, SharesOfAnotherDealingOfTheEpochAreNoGuilt) {
   }
 }
 
+// The server has signed with the note of a lost epoch, and its site now reaches that number again.
+TEST(ThresholdSign, SendsNoShareThatWasBegunWithAnotherDealingOfTheEpoch) {
+  Site site(4, 3);
+  const SigningKeysPtr dealt = site[0].keys();
+  const auto& key = dynamic_cast<const crypto::RenewableSiteKey&>(*dealt->key);
+  const std::vector<crypto::Deal> lost = {{0, "", crypto::ideal_deal("lost", 4, {})}};
+  const std::vector<crypto::Deal> ordered = {{0, "", crypto::ideal_deal("ordered", 4, {})}};
+  const auto noted = key.renewed(1, lost);
+  const auto share = std::get<0>(key.renew_share(*dealt->share, noted, lost));
+  SigningActions begun;
+  site[0].set_keys(std::make_shared<const SigningKeys>(SigningKeys{noted, share}), begun);
+  site[0].start(kBatch, statement(kBatch), begun);
+  ASSERT_EQ(begun.jobs.size(), 1U);
+
+  const auto current = key.renewed(1, ordered);
+  SigningActions later;
+  site[0].set_keys(std::make_shared<const SigningKeys>(SigningKeys{current, nullptr}), later);
+  site[0].on_result(run_signing_job(begun.jobs[0], {}), later);
+  for (const wire::Share& sent : later.broadcasts) {
+    EXPECT_FALSE(site[0].is_of_these_keys(sent)) << "its peers would convict it";
+  }
+  EXPECT_TRUE(later.broadcasts.empty());
+}
+
 TEST(ThresholdSign, RepeatedSharesCountOnceAndImpossibleSendersNotAtAll) {
   Site site(4, 3);
   site.start(0);
