@@ -9,6 +9,7 @@
 #include "server/ordering/updates.h"
 #include "server/step/timer_owners.h"
 #include "wire/limits.h"
+#include "wire/sessions.h"
 #include "wire/status_counters.h"
 
 namespace steward::ordering {
@@ -22,6 +23,16 @@ Sequence furthest_awaited(const ClusterConfig& config) {
 EmptyBatches::Options global_empty_batches(const ClusterConfig& config) {
   const Duration t1 = config.timeouts.view_change;
   return {{furthest_awaited(config), t1 / 4}, t1 / 8, t1, true};
+}
+
+bool proposes_renewal_step(const hierarchy::Message& message, const crypto::KeyDirectory& keys) {
+  const auto is_step = [&keys](const Bytes& item) {
+    const auto key = site::update_key(item);
+    return key && key->session == wire::kRenewalSession && !keys.is_client(key->client);
+  };
+  return std::ranges::any_of(message.round, [&is_step](const wire::BatchPtr& batch) {
+    return std::ranges::any_of(batch->items, is_step);
+  });
 }
 
 }  // namespace
@@ -132,6 +143,11 @@ void IntegratedOrdering::on_forwarded(ServerId from, const verify::ForwardedUpda
 
 void IntegratedOrdering::on_server_message(ServerId from, const verify::HierarchyMessage& in) {
   if (!is_current(from, in.life)) return;
+  // Older programs refuse a step. A server that has yet to execute the raise gets it again.
+  if (!state_.order.rules().has(Feature::kRenewalInGlobalOrder) &&
+      proposes_renewal_step(**in.message, *epoch_.keys)) {
+    return box_.count(counters::kNoRenewal);
+  }
   const wire::hierarchy::ServerMessage& body = (*in.message)->body;
   if (body.has_sign_together()) return messages_.on_named(from.server, body.sign_together());
   if (body.has_standing()) pace_.on_standing(from, body.standing().aru());
