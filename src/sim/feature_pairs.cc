@@ -66,6 +66,11 @@ bool has_lost_site(const RunFacts& run) {
          reached_probe("site loses more than f disks under epoch recovery")(run);
 }
 
+bool has_backlog(const RunFacts& run) {
+  return reached_probe("site executes its backlog to the end")(run) ||
+         reached_probe("server of Steward executes batches of its backlog")(run);
+}
+
 struct PairedFeature {
   std::string name;
   FeatureTest is_in;
@@ -111,7 +116,7 @@ std::vector<PairedFeature> paired_features() {
       {"lost chain file", reached_probe("machine loses its chain file")},
       {"lost site", has_lost_site},
       {"replacement by pace", has_replaced_slow_holder},
-      {"backlog", reached_probe("site executes its backlog to the end")},
+      {"backlog", has_backlog},
       {"epoch recovery", drew_mechanism("recovery by epochs")},
   };
 }
