@@ -73,6 +73,7 @@ set(ci_scenarios
   Refresh.SharesAreRenewedAtIntervalsUnderLoad
   RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
   Sessions.ProcessesGetTheirOwnResultsAmongFaultsAndLiars
+  SitesOfTen.TolerateFiveThatDivideTheLeaderSite
   Sizes/OneSite.AFloodFromFarAwayHindersNobody/0
   Sizes/OneSite.ForgedCertificatesConvinceNobody/0
   Sizes/OneSite.LeadersThatAreAlwaysLateAreReplaced/0
@@ -160,6 +161,10 @@ set(soak_scenarios
   Partitions.LinksThatCarryNextToNothingHoldLittleAndRecover
   Refresh.AServerThatMissedRenewalsSignsAgain
   Refresh.CrashesDuringRenewalsLeaveUsableShares
+  SitesOfTen.TolerateFiveThatStopTheLeaderSite
+  SitesOfTen.TolerateFour*
+  SitesOfTen.TolerateSome*
+  SitesOfTen.TolerateThree*
   Sizes/OneSite.*/1
   Stalls.ALeaderThatOrdersNoAcknowledgementsIsReplaced
   StewardCatchUp.*NineTenths*
