@@ -217,6 +217,8 @@ class WorkSlowly final : public Strategy {
   void send(const Scene& scene, Parcel parcel, std::vector<Parcel>& out) override {
     if (parcel.to == scene.self) return out.push_back(std::move(parcel));
     if (parcel.message.kind == wire::KIND_PACE) return cover_up(scene, std::move(parcel), out);
+    // The server would show the proposal that it has meant, which convicts it beside a padded one.
+    if (parcel.message.kind == wire::KIND_PROPOSALS && !paddings_.empty()) return;
     const auto body = agreement_in(parcel.message);
     if (body && body->has_pre_prepare()) leaders_.insert(scene.self);
     if (body && (body->has_prepare() || body->has_view_change())) leaders_.erase(scene.self);
