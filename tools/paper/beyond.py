@@ -84,7 +84,8 @@ def some_systems() -> list[tuple[int, str, Point]]:
 
 
 def sites(quick: bool) -> Experiment:
-    """The load is about what keeps the leader site's uplink busy."""
+    """The load is about what keeps the leader site's uplink busy. PBFT among 32 sites takes too
+    long to simulate."""
     def point(system: Point, count: int) -> Point:
         return replace(system, sites=count, testbed="uplinks", cross_site_answers=False,
                        clients=max(3000 // count, 2 * count), duration_s=0.5,
@@ -92,7 +93,7 @@ def sites(quick: bool) -> Experiment:
 
     counts = [3, 8] if quick else [3, 5, 8, 16, 32]
     curves = [Curve(label, colour, {max(count, system.sites): point(system, max(count, system.sites))
-                                    for count in counts})
+                                    for count in counts if count <= 16 or system.wide != "pbft"})
               for colour, label, system in some_systems()]
     panels = [Panel("Throughput", "sites", RATE, with_limits(curves), logarithmic="xy"),
               Panel("Latency under that load", "sites", LATENCY, curves, logarithmic="x")]

@@ -14,8 +14,8 @@ STEWARD = Point("steward", "pbft")
 FLAT = Point("paxos", "pbft", sites=1, places=5,
              timeouts=('status_interval = "5s"', 'idle_status_interval = "5s"', 'view_change = "60s"',
                        'view_change_cap = "60s"', 'client_retry = "30s"', 'fair = "100s"'))
-# Classic Paxos stands in for two-phase commit. It has one server in each place, and two rounds.
-FLAT_PAXOS = replace(FLAT, local="paxos", servers=5)
+# Like two-phase commit, it has one server in each place, and a round trip for each update.
+CLASSIC_PAXOS = replace(FLAT, local="paxos", servers=5, form="unoptimised")
 SINGLE_SITES = Point("pbft", "single", sites=16, servers=1, places=5, cross_site_answers=True)
 # Saturated unoptimised sites take seconds for an update, and would replace correct leaders.
 PATIENT = ('view_change = "20s"', 'link = "30s"', 'retransmit = "10s"', 'client_retry = "20s"',
@@ -105,8 +105,7 @@ def planetlab(quick: bool) -> Experiment:
 
 def cairn(quick: bool) -> Experiment:
     """The papers' figure for two-phase commit has the colour of the protocol that stands in."""
-    systems = RIVALS | {"flat Paxos, unoptimised": replace(FLAT_PAXOS, form="unoptimised"),
-                        "flat Paxos, batched": FLAT_PAXOS}
+    systems = RIVALS | {"Paxos, in place of two-phase commit": CLASSIC_PAXOS}
     peaks = [Mark(0, 51, label=PEAK), Mark(1, 2.7, label=PEAK), Mark(4, 76, label=PEAK)]
     return on_testbed("E4. Two coasts that share one link, as on CAIRN", "cairn",
                       {RATE: peaks, LATENCY: []}, systems,
@@ -143,7 +142,8 @@ def saturating_clients(system: Point, form: str) -> int:
 def compositions(quick: bool) -> Experiment:
     def curve(colour: int, label: str, system: Point) -> Curve:
         most = saturating_clients(system, system.form)
-        counts = [most] if quick else [1, most // 2, most, 3 * most // 2, 2 * most]
+        beyond = [2 * most] if (system.costs, system.latency_ms) == ("papers", 50) else []
+        counts = [most] if quick else [1, most // 2, most, *beyond]
         return Curve(label, colour, {n: replace(system, clients=n) for n in counts})
 
     # Only Steward's unoptimised peak is given as a number. The others are multiples of it.
@@ -151,7 +151,7 @@ def compositions(quick: bool) -> Experiment:
              "optimised": [Mark(3, 4 * 84, label=PEAK), Mark(4, 3 * 84, label=PEAK)]}
     panels = []
     for costs in costs_of(quick):
-        for latency in [50] if quick else [50, 100]:
+        for latency in [50, 100] if costs == "papers" and not quick else [50]:
             for form in peaks:
                 curves = [curve(colour, label, replace(system, form=form, costs=costs,
                                                        latency_ms=latency, duration_s=0.5))
@@ -172,9 +172,9 @@ def counts(quick: bool) -> Experiment:
     loaded = [replace(system, clients=saturating_clients(system, system.form), duration_s=0.5)
               for system in systems]
 
-    # A server of a Paxos site signs for the site with its own key, and so combines nothing.
+    # A server of a Paxos site signs for the site with its own key.
     def shares(one: Figures) -> float:
-        return float(one["per_update"]["shares"] if one["per_update"]["combinations"] else 0)
+        return float(one["per_update"]["shares"] if one["local"] == "pbft" else 0)
 
     def signatures(one: Figures) -> float:
         return float(one["per_update"]["signatures"] + one["per_update"]["shares"]) - shares(one)
@@ -203,11 +203,11 @@ def redundant_sending(quick: bool) -> Experiment:
 
     def point(form: str, costs: str, f: int, count: int) -> Point:
         """More copies fill the uplink with fewer clients."""
-        clients = max(5, 120 // count) if form == "optimised" else max(100, 600 // count)
+        clients = min(120, 360 // count) if form == "optimised" else max(100, 600 // count)
         return replace(COMPOSITIONS["Paxos over PBFT"], servers=3 * f + 1, form=form, costs=costs,
                        clients=clients, copies=count if count > 1 else 0, duration_s=0.5)
 
-    bounds = [Mark(colour, 10e6 / 8 / (4 * 456 * count(f)), f, "the paper's bound")
+    bounds = [Mark(colour, 10e6 / 8 / (4 * 456 * count(f)), f)
               for colour, count in enumerate(copies.values()) if colour > 0 for f in faults]
     panels = []
     for form, costs in [("optimised", "papers")] + ([] if quick else [("batched", "today")]):

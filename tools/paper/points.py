@@ -118,7 +118,7 @@ class Runner:
             unfinished.write_text(json.dumps(json.loads(done.stdout) | {"commit": self._commit}))
             unfinished.rename(result)
         figures: Figures = json.loads(result.read_text())
-        return figures
+        return figures | {"local": point.local}
 
     def run_all(self, name: str, points: list[Point]) -> dict[Point, Figures]:
         missing = [one for one in dict.fromkeys(points) if not self.result_file(one).exists()]
