@@ -349,6 +349,7 @@ void Client::timer_fired(TimerId timer, Output& out) {
   if (timer == kProbeTimer) just_probed_ = false;
   if (timer == kIdleTimer) look_if_idle(out);
   if (timer == kForgiveTimer) forgive_own_site(out);
+  if (timer == kSignalTimer) signals_.on_timer({options_, servers_, out});
   const RequestId id = timer / 2;
   const auto found = requests_.find(id);
   if (found == requests_.end()) return;
@@ -457,6 +458,9 @@ void Client::skip_to(std::uint64_t session) {
 }
 
 void Client::query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out) {
+  if (const auto wait = wire::SignalWait::of(reply.id())) {
+    return signals_.on_reply(from, wait->signal, reply, {options_, servers_, out});
+  }
   if (reply.id() >= wire::kProbeIds) return probe_answered(from, reply, out);
   const auto found = requests_.find(reply.id() / kQueryAttempts);
   if (found == requests_.end() || !found->second.is_query || !floor_.sequence()) return;
@@ -527,6 +531,7 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
 void Client::connected(ServerIndex server, Output& out) {
   const bool needed = !options_.trust.are_quorum(reachable());
   if (server >= options_.trust.servers() || !servers_.connect(server)) return;
+  signals_.on_connected(server, {options_, servers_, out});
   const bool reads_wait = !floor_.sequence() && !requests_.empty();
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
   for (auto& [id, request] : requests_) {
@@ -553,6 +558,7 @@ void Client::change_servers(const Options& cluster) {
   receipts_ = Receipts(options_.trust, cluster.read_receipt, cluster.epoch_start);
   lies_.assign(options_.trust.servers(), 0);
   probed_.assign(options_.trust.servers(), 0);
+  signals_.change_servers();
   said_rules_.clear();
   standings_.clear();
   for (auto& [id, request] : requests_) {

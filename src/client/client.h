@@ -21,6 +21,7 @@
 #include "client/read_floor.h"
 #include "client/receipts.h"
 #include "client/servers.h"
+#include "client/signal_watch.h"
 #include "common/backoff.h"
 #include "common/bytes.h"
 #include "common/features.h"
@@ -109,6 +110,11 @@ class Client {
   void reconfigure(Bytes step, Token token, Duration deadline, Output& out);
   void query(Bytes payload, Sequence min_sequence, Token token, Duration deadline, Output& out,
              bool packed = false);
+  // Completes with the signal's value (wire::decode_signal) as soon as that is `at_least`, and
+  // within T0 in any case. It fails if too few servers of this epoch have ever told the value.
+  void await_signal(wire::SignalWait wait, Token token, Output& out) {
+    signals_.await(wait, token, {options_, servers_, out});
+  }
 
   // Asks where the servers stand, unless that was just done; and the rules that a correct one of
   // them follows, as far as they have answered.
@@ -234,6 +240,7 @@ class Client {
   ObservedDelay delay_;  // of the answers to updates, in T0
   ReadFloor floor_;      // reads wait until it is known
   Receipts receipts_;
+  SignalWatch signals_;
   std::map<RequestId, Request> requests_;
   std::map<std::uint64_t, Session> sessions_;
   std::vector<std::uint64_t> free_sessions_;  // the last used on top, so that few are kept alive

@@ -14,6 +14,7 @@ constexpr TimerId timer_of(RequestId request, TimerKind kind) {
 inline constexpr TimerId kProbeTimer = 0;
 inline constexpr TimerId kIdleTimer = 1;
 inline constexpr TimerId kForgiveTimer = ~TimerId{0};
+inline constexpr TimerId kSignalTimer = kForgiveTimer - 1;
 
 constexpr bool is_deadline(TimerId timer) {
   return timer != kIdleTimer && timer != kForgiveTimer &&

@@ -74,6 +74,8 @@ enum class Feature : std::uint8_t {
   kConvictedIgnored,
   kRenewalInGlobalOrder,
   kChangeableAccountability,
+  kPermissions,
+  kMessageLog,
   kCount,
 };
 
@@ -194,6 +196,9 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "Under the Steward protocol, sites renew and recover their key shares in the global order."},
     {Feature::kChangeableAccountability, 8,
      "A change of the configuration may start or stop the Accountability Graph."},
+    {Feature::kPermissions, 8, "Servers check requests against the rules of clients and users."},
+    {Feature::kMessageLog, 8,
+     "Clients can publish and subscribe, and follow the changes of keys, in a replicated log."},
 }};
 
 // New clusters begin with these rules.

@@ -7,7 +7,7 @@ steward_library(crypto
     key_file_io.cc keygen.cc merkle.cc pem.cc plain_site_key.cc rsa_shoup_combine.cc
     rsa_shoup_dealer.cc rsa_shoup_key.cc rsa_shoup_lagrange.cc rsa_shoup_redeal.cc
     rsa_shoup_share.cc secret.cc sha1.cc sha256.cc site_key.cc site_scheme.cc version_entry.cc
-    group_keys.cc
+    group_keys.cc password_hash.cc
   DEPS steward_common steward_blst OpenSSL::Crypto PkgConfig::sodium nlohmann_json::nlohmann_json
     Threads::Threads JOINED COLD)
 steward_test(crypto

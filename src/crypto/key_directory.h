@@ -60,6 +60,9 @@ struct KeyDirectory {
   bool is_client(BytesView public_key) const;
   bool is_operator(BytesView public_key) const;
   bool is_reader(BytesView public_key) const;
+  std::string client_name(std::size_t index) const {
+    return index < client_names.size() ? client_names[index] : "client-" + std::to_string(index);
+  }
   // Replaces the hexadecimal key of each client that has a name by that name.
   std::string with_names(std::string line) const;
 };

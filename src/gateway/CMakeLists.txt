@@ -2,7 +2,7 @@ steward_library(gateway
   SOURCES access.cc buffers.cc client.cc connection.cc users.cc describe.cc event_loop.cc exposure.cc
     foreign.cc gateway.cc keys_in_pieces.cc load.cc local_commands.cc open_files.cc passwords.cc resp.cc
     measure.cc packer.cc revocation.cc scheduler.cc stream.cc tls.cc watched_keys.cc replies.cc
-    colliding_arguments.cc
+    colliding_arguments.cc log_follower.cc
   DEPS steward_common steward_crypto steward_service steward_connect steward_net OpenSSL::SSL
     Boost::headers HEADERS net JOINED)
 target_compile_definitions(steward_gateway PRIVATE STEWARD_VERSION="${PROJECT_VERSION}")

@@ -1,7 +1,7 @@
 steward_library(service
   SOURCES audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
     audit/order_words.cc audit/reserve.cc audit/touched.cc audit/conversion.cc
-    audit/request_form.cc audit/store_without_graph.cc
+    audit/request_form.cc audit/live_store.cc audit/named_reads.cc audit/store_without_graph.cc
     audit/audited_service.cc audit/history.cc audit/last_writers.cc audit/paged_log.cc
     audit/provenance.cc audit/questions.cc audit/regeneration.cc kv/command_table.cc
     kv/footprint.cc kv/glob.cc kv/keyspace.cc kv/kv_store.cc kv/legacy/paged_map.cc kv/reply.cc
@@ -10,12 +10,16 @@ steward_library(service
     kv/key_commands.cc kv/script_commands.cc kv/script_store.cc
     kv/set_options.cc kv/unsupported.cc
     kv/own_time.cc kv/request_timing.cc kv/sender_times.cc
-    kv/search_commands.cc kv/string_commands.cc
+    kv/search_commands.cc kv/string_commands.cc kv/message_commands.cc
+    access/access_rule.cc access/permit.cc access/rule_table.cc
+    messages/broker.cc messages/follower.cc messages/follower_table.cc messages/keyspace_events.cc
+    messages/message_log.cc messages/publisher.cc messages/topic_index.cc
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
   HEADERS wire JOINED)
 # Its header takes long to compile.
 set_source_files_properties(kv/number_commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-steward_proto(steward_service audit/audit.proto kv/kv.proto)
+steward_proto(steward_service audit/audit.proto kv/kv.proto access/access.proto
+  messages/messages.proto)
 steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test.cc audit/reserve_test.cc
     audit/hash_collision_test.cc audit/paged_log_test.cc audit/records_test.cc kv/glob_test.cc
     kv/kv_store_test.cc kv/legacy/paged_map_test.cc audit/refused_writes_test.cc audit/exposure_test.cc

@@ -11,6 +11,7 @@
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "common/result.h"
+#include "wire/signals.h"
 
 namespace steward::connect {
 
@@ -33,6 +34,11 @@ class Backend {
 
   // Answered from a state at or after `min_sequence`.
   virtual void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) = 0;
+
+  // The result is the signal's value (wire::decode_signal). It comes as soon as that is `at_least`,
+  // but a lower value or a failure may come after some seconds. The caller may then ask again at
+  // once.
+  virtual void await_signal(wire::SignalWait wait, Callback done) = 0;
 
   // Whether payloads may be `packed` (wire/pack.h), as far as is known by now.
   virtual bool takes_packs() = 0;

@@ -116,6 +116,13 @@ class ClusterBackend::Impl {
     perform(std::move(out));
   }
 
+  void await_signal(wire::SignalWait wait, Callback done) {
+    begin(waits_, std::move(done));
+    client::Output out;
+    client_.await_signal(wait, last_token_, out);
+    perform(std::move(out));
+  }
+
   bool is_wide() const { return options_.config.sites.size() > 1; }
 
   bool takes_packs() {
@@ -184,6 +191,7 @@ class ClusterBackend::Impl {
   std::map<ServerIndex, Held> held_;  // while the epoch is in doubt
   Outcomes updates_;
   Outcomes reads_;
+  Outcomes waits_;  // They are not exported, because their duration says nothing.
   client::Token last_token_ = 0;
   std::chrono::steady_clock::time_point next_look_;  // whether the rules have been raised
   std::uint64_t malformed_ = 0;
@@ -337,7 +345,7 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
 void ClusterBackend::Impl::give_up() {
   log::error("in epoch {}, {}", watch_.chain().current().number, key_status_.error().message);
   for (const auto& [id, timer] : std::exchange(timers_, {})) {
-    if (client::is_deadline(id)) set_timer({id, Duration(0)});
+    if (client::is_deadline(id) || id == client::kSignalTimer) set_timer({id, Duration(0)});
   }
   if (options_.on_disabled) options_.on_disabled(was_admitted_);
 }
@@ -403,6 +411,7 @@ void ClusterBackend::Impl::complete(client::Completion completion) {
   auto found = pending_.extract(completion.token);
   if (found.empty()) return;
   Pending& request = found.mapped();
+  if (request.outcomes == &waits_ && !key_status_) completion.result = key_status_.error();
   if (completion.result) {
     const auto took = std::chrono::steady_clock::now() - request.begun;
     request.outcomes->answered_us.observe(static_cast<std::uint64_t>(took / 1us));
@@ -480,6 +489,9 @@ void ClusterBackend::submit(Bytes payload, bool packed, Callback done) {
 }
 void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
   impl_->query(std::move(payload), packed, min_sequence, std::move(done));
+}
+void ClusterBackend::await_signal(wire::SignalWait wait, Callback done) {
+  impl_->await_signal(wait, std::move(done));
 }
 bool ClusterBackend::takes_packs() { return impl_->takes_packs(); }
 

@@ -48,6 +48,7 @@ class ClusterBackend : public Backend {
 
   void submit(Bytes payload, bool packed, Callback done) override;
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
+  void await_signal(wire::SignalWait wait, Callback done) override;
   bool takes_packs() override;
   bool is_wide() const override;
   std::optional<bool> keeps_graph() const override;

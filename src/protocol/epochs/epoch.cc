@@ -106,8 +106,7 @@ wire::Configuration configuration_of(const ClusterConfig& config,
   }
   for (std::size_t i = 0; i < keys.clients.size(); ++i) {
     wire::ListedClient& entry = *out.add_clients();
-    const bool has_name = i < keys.client_names.size();
-    entry.set_name(has_name ? keys.client_names[i] : "client-" + std::to_string(i));
+    entry.set_name(keys.client_name(i));
     entry.set_key(keys.clients[i]);
     entry.set_role(role_of(keys, keys.clients[i]));
   }

@@ -39,8 +39,13 @@ void ClockReporter::finish_step() {
 
 std::optional<verify::CheckedUpdate> ClockReporter::on_timer(UnixMs clock) {
   timer_.on_fired();
-  lag_ms_ = lag_at(clock);
-  if (!may_have_work()) return std::nullopt;
+  if (!may_have_work()) {
+    lag_ms_ = busy_since_ = 0;
+    return std::nullopt;
+  }
+  // Agreed time stands still without deadlines, so one that counts from it may be overdue at once.
+  if (busy_since_ == 0 || busy_since_ > clock) busy_since_ = clock;
+  lag_ms_ = std::min(lag_at(clock), clock - busy_since_);
   if (std::exchange(position_, execution_.position()) != execution_.position()) since_batch_ = 0ms;
   const UnixMs due = due_at(clock).value_or(clock + kIntervalMs);
   auto made = due <= clock ? report(clock) : std::nullopt;

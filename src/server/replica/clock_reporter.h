@@ -51,6 +51,7 @@ class ClockReporter {
   std::uint64_t reports_ = 0;
   UnixMs reported_ = 0;
   UnixMs lag_ms_ = 0;
+  UnixMs busy_since_ = 0;  // the clock when it last began to have work, or 0 while it has none
   Sequence position_ = 0;
   // These are sums of timer periods, because the time of day may jump.
   Duration since_report_ = kPatience;

@@ -8,7 +8,7 @@ steward_library(state
     record_repair.cc reported_state.cc backup/restore.cc backup/restore_steps.cc scrubber.cc
     backup/snapshot_holder.cc backup/snapshot_walk.cc snapshots.cc transfer/state_donor.cc
     transfer/state_fetch.cc transfer/state_transfer.cc stored_checkpoint.cc backup/stored_records.cc
-    stored_states.cc transfer/transfer.cc transfer/wishes.cc service_runner.cc state_pages.cc
+    stored_states.cc transfer/transfer.cc transfer/wishes.cc service_runner.cc signal_waiters.cc state_pages.cc
     backlog_records.cc transfer/recent_states.cc prefetcher.cc state_conversion.cc
     transfer/link_window.cc transfer/partial_snapshot.cc transfer/sharing.cc
   DEPS steward_state_without_records steward_records HEADERS wire JOINED)

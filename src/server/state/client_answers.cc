@@ -57,6 +57,8 @@ std::vector<site::UpdateKey> ClientAnswers::send_replies() {
     if (!execution_.clock().has_reading_of(reply.client())) tell(std::move(reply));
   }
   schedule_waiting();
+  answer_signals();
+  count_refusals();
   return answered;
 }
 
@@ -86,6 +88,10 @@ void ClientAnswers::add_status(wire::StatusReply& status) const {
 // --- reads
 
 void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query) {
+  if (const auto wait = wire::SignalWait::of(query.id()); wait && wire::is_probe(query)) {
+    signal_waiters_.add(query.client(), {connection, *wait});
+    return answer_signals();
+  }
   // A probe that overtook reads would say that they were dropped.
   const bool in_line = wire::is_probe(query) && parked_.contains(query.client()) &&
                        std::ranges::any_of(parked_.at(query.client()).queries, &Parked::turn);
@@ -145,8 +151,31 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
     reply->set_result(query.in_brief() ? wire::brief_of(result) : std::move(result));
     reply->set_in_brief(query.in_brief());
     if (receipt_ != nullptr) reply->set_receipt(*receipt_);
+    count_refusals();
   }
   box_.output().to_clients.push_back(std::move(answer));
+}
+
+void ClientAnswers::answer_signals() {
+  if (!execution_.has_state()) return;
+  for (const wire::Signal signal : {wire::Signal::kPermissions, wire::Signal::kMessages}) {
+    const std::uint64_t value = execution_.service().signal(signal);
+    for (const SignalWaiters::Waiter& waiter : signal_waiters_.take_reached(signal, value)) {
+      probe<"client is told of a signal">();
+      step::ToClient answer{waiter.connection, {}, {}};
+      wire::QueryReply& reply = *answer.message.mutable_query_reply();
+      reply.set_id(waiter.wait.id());
+      reply.set_sequence(execution_.position());
+      reply.set_result(wire::encode_signal(value));
+      box_.output().to_clients.push_back(std::move(answer));
+    }
+  }
+}
+
+void ClientAnswers::count_refusals() {
+  for (; counted_refusals_ < execution_.service().refusals(); ++counted_refusals_) {
+    box_.count(counters::kCommandsForbidden);
+  }
 }
 
 }  // namespace steward::state

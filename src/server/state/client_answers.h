@@ -6,6 +6,7 @@
 #include <map>
 
 #include "server/state/execution.h"
+#include "server/state/signal_waiters.h"
 #include "server/step/outbox.h"
 
 namespace steward::state {
@@ -36,6 +37,8 @@ class ClientAnswers final : public step::Replies {
 
  private:
   void answer(step::ConnectionId connection, const wire::Query& query);
+  void answer_signals();
+  void count_refusals();
 
   struct Parked {
     step::ConnectionId connection;
@@ -63,6 +66,8 @@ class ClientAnswers final : public step::Replies {
   std::uint64_t updates_asked_ = 0;
   std::uint64_t waits_ended_ = 0;
   std::uint64_t turns_ = 0;
+  SignalWaiters signal_waiters_;
+  std::uint64_t counted_refusals_ = 0;
 };
 
 }  // namespace steward::state

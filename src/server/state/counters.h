@@ -15,6 +15,12 @@ inline constexpr metrics::Counter kTooManyReads{{
 inline constexpr metrics::Counter kHeldBackByRestore{{
     "state_held_back_by_restore", kMessages, "request: a restore is under way",
     "A client's request was dropped because a restore is under way."}};
+inline constexpr metrics::Counter kCommandsForbidden{{
+    "state_commands_forbidden", kEvents, "permissions: command refused",
+    "A command or subscription was refused by the rule of its client key or user."}};
+inline constexpr metrics::Counter kSnapshotForbidden{{
+    "state_snapshot_forbidden", kMessages, "permissions: snapshot refused",
+    "An operator whose rule does not let it read everything has asked for a snapshot."}};
 inline constexpr metrics::Counter kClockReports{{
     "state_clock_reports", kEvents, "clock: reported",
     "This server has reported its clock, because a deadline has passed."}};

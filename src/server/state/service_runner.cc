@@ -26,6 +26,26 @@ Bytes run_client_batch(BytesView batch, const StateMachine& service, Run run) {
 
 }  // namespace
 
+ServiceRunner::ServiceRunner(StateMachine& service, const PageSet& pages,
+                             const crypto::KeyDirectory* keys, ExecutionProgress& progress,
+                             OrderTrace& admin_log)
+    : service_(service),
+      timed_(dynamic_cast<Timed*>(&service)),
+      signals_(dynamic_cast<Signals*>(&service)),
+      guarded_(dynamic_cast<Guarded*>(&service)),
+      prefetcher_(dynamic_cast<ReadsAhead*>(&service), *pages.forest()),
+      pages_(pages),
+      keys_(keys),
+      progress_(progress),
+      admin_log_(admin_log) {
+  if (guarded_ == nullptr || keys == nullptr) return;
+  ClientNames names;
+  for (std::size_t i = 0; i < keys->clients.size(); ++i) {
+    names.emplace(keys->clients[i], keys->client_name(i));
+  }
+  guarded_->name_clients(std::move(names));
+}
+
 void ServiceRunner::begin_batch() { begin_batch_of(service_); }
 
 Bytes ServiceRunner::execute(const wire::Update& update, BytesView signed_part, bool is_operator) {

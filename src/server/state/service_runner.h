@@ -11,6 +11,8 @@
 #include "server/state/order_trace.h"
 #include "server/state/page_set.h"
 #include "server/state/prefetcher.h"
+#include "service/guarded.h"
+#include "service/signals.h"
 #include "service/timed.h"
 #include "steward/state_machine.h"
 #include "wire/client.pb.h"
@@ -21,14 +23,7 @@ class ServiceRunner {
  public:
   // All arguments outlive this object. Without `keys`, no client is read-only.
   ServiceRunner(StateMachine& service, const PageSet& pages, const crypto::KeyDirectory* keys,
-                ExecutionProgress& progress, OrderTrace& admin_log)
-      : service_(service),
-        timed_(dynamic_cast<Timed*>(&service)),
-        prefetcher_(dynamic_cast<ReadsAhead*>(&service), *pages.forest()),
-        pages_(pages),
-        keys_(keys),
-        progress_(progress),
-        admin_log_(admin_log) {}
+                ExecutionProgress& progress, OrderTrace& admin_log);
 
   void begin_batch();
   // It returns the result of the update, and counts each of its requests as one update.
@@ -51,6 +46,14 @@ class ServiceRunner {
   const Timed* deadlines() const {
     return timed_ != nullptr && timed_->has_deadlines() ? timed_ : nullptr;
   }
+  // These three are as in Signals and Guarded, for any service.
+  std::uint64_t signal(wire::Signal which) const {
+    return signals_ == nullptr ? 0 : signals_->signal(which);
+  }
+  bool may_read_everything(BytesView client) const {
+    return guarded_ == nullptr || guarded_->may_read_everything(client);
+  }
+  std::uint64_t refusals() const { return guarded_ == nullptr ? 0 : guarded_->refusals(); }
   std::uint64_t records() const { return service_.size(); }
   // It returns how many bytes the service has yet to move from pages to records.
   std::uint64_t unmoved_bytes() const;
@@ -62,6 +65,8 @@ class ServiceRunner {
 
   StateMachine& service_;
   Timed* const timed_;  // This is the service, if it can have deadlines.
+  const Signals* const signals_;
+  Guarded* const guarded_;
   Prefetcher prefetcher_;
   const PageSet& pages_;
   const crypto::KeyDirectory* const keys_;

@@ -403,6 +403,7 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   if (message->has_status_request()) return verified(message->status_request());
   if (message->has_snapshot_request()) {
     if (!keys_->is_operator(client)) return bad_input("a snapshot for somebody who is no operator");
+    message->mutable_snapshot_request()->set_client(Bytes(client));
     return verified(message->snapshot_request());
   }
   if (message->has_gone_request()) {

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/probe.h"
 #include "service/audit/conversion.h"
 #include "service/audit/execution_trace.h"
+#include "service/audit/named_reads.h"
 #include "service/audit/order_words.h"
 #include "service/audit/questions.h"
 #include "service/audit/request_form.h"
@@ -83,6 +83,7 @@ AuditedService::AuditedService(std::unique_ptr<TraceableService> fresh, AuditOpt
           fresh->clone(),
           History::Limits{options_.history, options_.memory_bytes / 2 / kCopiesOfPayloads})) {
   live_.service = std::move(fresh);
+  store_ = LiveStore(*live_.service);
   timed_ = dynamic_cast<Timed*>(live_.service.get());
 }
 
@@ -139,30 +140,33 @@ void AuditedService::predict_reads(BytesView payload, const Visit& visit) {
 }
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
-  ExecutionTrace trace(live_, request.service(), *account_, true);
+  const auto permitted = store_.without_forbidden(author.client, request.service());
+  ExecutionTrace trace(live_, permitted ? *permitted : request.service(), *account_, true);
   const Touched& touched = trace.touched();
   const std::vector<Node> told_of = live_.writers_of(touched.tells_of, *account_);
   response.set_service(live_.service->apply_from(author, request.service()));
   took_long_ = live_.service->took_long();
+  const Messages messages = store_.last_messages();  // Their receivers depend on this update.
   // What was refused is nobody's last writer, and is not made up for when the history is executed.
   std::optional<AcceptedPart> accepted;
-  if (rules_.has(Feature::kRefusedWritesIgnored) && trace.may_write()) {
+  if (rules_.has(Feature::kRefusedWritesIgnored) && (trace.may_write() || !messages.empty())) {
     accepted = live_.service->accepted(request.service(), response.service());
   }
   if (accepted) trace.keep_writes_of(accepted->payload);
   trace.finish();
-  if (!trace.writes()) return name_writers(touched, live_, response);
+  if (!trace.writes() && messages.empty()) return name_writers(touched, live_, response);
   std::vector<Node> read = trace.read();
   const Bytes& payload = accepted ? accepted->payload : request.service();
   const Bytes& result = accepted ? accepted->result : response.service();
   add_unnamed_reads(request, touched, read);
   if (rules_.has(Feature::kExposure)) {
-    name(told_of, response);
+    name_reads(told_of, *account_, response);
     response.set_adoptions(account_->adoptions());
   }
   const Node node = account_->add(author, request, read, touched.makes_or_deletes);
   history_->add({node, short_digest(result), payload, context()});
   live_.note(touched, node, *account_);
+  if (!messages.empty()) store_.set_source(messages, {node}, *account_);
   *response.mutable_written() = account_->dependency(node);
   if (!touched.reads.empty() || touched.reads_all) *response.add_read() = response.written();
   history_->follow(*account_);
@@ -181,7 +185,10 @@ void AuditedService::advance_time(UnixMs now) {
 
 void AuditedService::remove_expired() {
   const std::size_t earned = dynamic_cast<const NamesRecords&>(*live_.service).earned_removals();
-  live_.remove_expired(kRemovedEachBatch + earned, *account_);
+  for (const Expired& one : live_.remove_expired(kRemovedEachBatch + earned, *account_)) {
+    if (one.messages.empty()) continue;
+    store_.set_source(one.messages, live_.writers_of({one.record}, *account_), *account_);
+  }
 }
 
 std::optional<UnixMs> AuditedService::next_expiry(UnixMs after) const {
@@ -192,8 +199,8 @@ std::optional<UnixMs> AuditedService::next_expiry(UnixMs after) const {
 void AuditedService::execute_read_only(const Author& author, const Request& request,
                                        Response& response) {
   auto* service = dynamic_cast<ReadOnlyClients*>(live_.service.get());
-  if (service == nullptr) return read(request, live_, response);
-  name_writers(touched_by(*live_.service, request.service(), rules_), live_, response);
+  if (service == nullptr) return read(author.client, request, live_, response);
+  name_writers(touched_in(live_, author.client, request), live_, response);
   response.set_service(service->apply_read_only(author, request.service()));
   took_long_ = live_.service->took_long();
 }
@@ -245,6 +252,9 @@ std::optional<Bytes> AuditedService::take_order() {
 void AuditedService::follow(const Author& author, const Order& order, Response& response) {
   if (!is_operator(author.client)) {
     return set_error(response, "NOPERM", "only operators give orders about the graph");
+  }
+  if (const auto why = store_.why_forbidden(author.client, order.has_adopt())) {
+    return set_error(response, "NOPERM", *why);
   }
   order_ = in_words(order, rules_);
   if (Status status = follow(order); !status) {
@@ -299,6 +309,7 @@ Status AuditedService::adopt(const Adoption& adoption) {
     service->continue_from(*live_.service);
   }
   live_ = std::move(adopted->state);
+  store_ = LiveStore(*live_.service);
   timed_ = dynamic_cast<Timed*>(live_.service.get());
   account_->note_adoption(
       adopted->amendments, [this](Node update) { return history_->is_left_out(update); },
@@ -333,9 +344,9 @@ Bytes AuditedService::query_from(BytesView client, BytesView payload) const {
       }
     }
   } else if (request.view() != VIEW_LIVE) {
-    read_regenerated(request, response);
+    read_regenerated(client, request, response);
   } else {
-    read(request, live_, response);
+    read(client, request, live_, response);
   }
   return encode(response, plain);
 }
@@ -345,6 +356,9 @@ void AuditedService::ask(BytesView client, const Question& question, Response& r
   if (!is_operator(client)) {
     return set_error(response, "NOPERM", "only operators ask about the graph");
   }
+  if (const auto why = store_.why_forbidden(client, false)) {
+    return set_error(response, "NOPERM", *why);
+  }
   if (question.overview()) {
     *response.mutable_answer()->mutable_overview() = overview(*account_, history_->base());
   } else {
@@ -352,40 +366,27 @@ void AuditedService::ask(BytesView client, const Question& question, Response& r
   }
 }
 
-void AuditedService::read(const Request& request, const State& state, Response& response) const {
-  name_writers(touched_by(*state.service, request.service(), rules_), state, response);
-  response.set_service(state.service->query(request.service()));
-  took_long_ = state.service->took_long();
+Touched AuditedService::touched_in(const State& state, BytesView client,
+                                   const Request& request) const {
+  const auto permitted = store_.without_forbidden(client, request.service());
+  return touched_by(*state.service, permitted ? *permitted : request.service(), rules_);
+}
+
+void AuditedService::read(BytesView client, const Request& request, const State& state,
+                          Response& response) const {
+  name_writers(touched_in(state, client, request), state, response);
+  response.set_service(store_.query(*state.service, client, request.service(), took_long_));
 }
 
 void AuditedService::name_writers(const Touched& touched, const State& state,
                                   Response& response) const {
-  const std::vector<Node> any = state.writers_of(touched.reads_any, *account_);
-  if (rules_.has(Feature::kAlternativeReads) && any.size() > 1 &&
-      any.size() <= accountability::kMaxCells) {
-    probe<"read names alternative writers">();
-    for (const Node writer : any) *response.add_read_any() = account_->dependency(writer);
-    name(state.writers_of(touched.reads_beside, *account_), response);
-  } else {
-    name(state.writers_of(touched.reads, *account_), response);
-  }
-  if (touched.reads_all) response.add_read()->set_records(true);
+  name_last_writers(touched, state, *account_, response);
   // A regenerated state may hold what an adoption has left out, like one from before it.
   if (&state == &live_) response.set_adoptions(account_->adoptions());
 }
 
-void AuditedService::name(const std::vector<Node>& read, Response& response) const {
-  // The newest, where there are too many.
-  const std::size_t named = std::min(read.size(), std::size_t{limits::kMaxDependencies - 1});
-  for (std::size_t i = read.size() - named; i < read.size(); ++i) {
-    *response.add_read() = account_->dependency(read[i]);
-  }
-  if (rules_.has(Feature::kExposure) && named < read.size()) {
-    response.set_read_before(read[read.size() - named - 1] + 1);
-  }
-}
-
-void AuditedService::read_regenerated(const Request& request, Response& response) const {
+void AuditedService::read_regenerated(BytesView client, const Request& request,
+                                      Response& response) const {
   const Regeneration* made = history_->find(request.view());
   if (made == nullptr) {
     return set_error(response, "ERR", "there is no such state: an operator has to regenerate it");
@@ -394,7 +395,7 @@ void AuditedService::read_regenerated(const Request& request, Response& response
     return set_error(response, "TRYAGAIN", "the state is being regenerated");
   }
   if (context()) made->state().service->set_rules(rules_.number());  // for the later commands
-  read(request, made->state(), response);
+  read(client, request, made->state(), response);
 }
 
 // --- restores

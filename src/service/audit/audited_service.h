@@ -15,11 +15,14 @@
 #include <set>
 
 #include "service/audit/history.h"
+#include "service/audit/live_store.h"
 #include "service/batch_budget.h"
 #include "service/changes_accountability.h"
+#include "service/guarded.h"
 #include "service/hash_keyed.h"
 #include "service/reads_ahead.h"
 #include "service/restorable.h"
+#include "service/signals.h"
 #include "service/timed.h"
 #include "steward/read_only.h"
 
@@ -35,10 +38,12 @@ struct AuditOptions {
 class AuditedService final : public StateMachine,
                              public BatchBudget,
                              public ChangesAccountability,
+                             public Guarded,
                              public HashKeyed,
                              public ReadOnlyClients,
                              public ReadsAhead,
                              public Restorable,
+                             public Signals,
                              public Timed {
  public:
   // `fresh` is in its first state.
@@ -71,6 +76,13 @@ class AuditedService final : public StateMachine,
   bool has_deadlines() const override { return timed_ != nullptr && timed_->has_deadlines(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
 
+  std::uint64_t signal(wire::Signal which) const override { return store_.signal(which); }
+  void name_clients(ClientNames names) override { store_.name_clients(std::move(names)); }
+  bool may_read_everything(BytesView client) const override {
+    return !store_.why_forbidden(client, false);
+  }
+  std::uint64_t refusals() const override { return store_.refusals(); }
+
   std::optional<std::string> why_not_empty() const override;
   std::string settings() const override;
   Bytes lasting_state() const override;
@@ -97,16 +109,17 @@ class AuditedService final : public StateMachine,
   Status adopt(const Adoption& adoption);
 
   void ask(BytesView client, const Question& question, Response& response) const;
-  void read(const Request& request, const State& state, Response& response) const;
+  Touched touched_in(const State& state, BytesView client, const Request& request) const;
+  void read(BytesView client, const Request& request, const State& state, Response& response) const;
   void name_writers(const Touched& touched, const State& state, Response& response) const;
-  void name(const std::vector<Node>& read, Response& response) const;
-  void read_regenerated(const Request& request, Response& response) const;
+  void read_regenerated(BytesView client, const Request& request, Response& response) const;
   std::array<State*, 4> states();  // the live one last
   bool load_head(const Bytes& encoded);
 
   const AuditOptions options_;
   Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   State live_;
+  LiveStore store_;
   Timed* timed_ = nullptr;  // the live service, if it can have deadlines
   std::unique_ptr<Account> account_;
   std::unique_ptr<History> history_;

@@ -20,14 +20,16 @@ constexpr std::size_t kMostDifferentNamed = 100;
 
 }  // namespace
 
-void State::remove_expired(std::size_t most, const Account& account) {
-  for (Expired& one : dynamic_cast<NamesRecords&>(*service).take_expired(most)) {
+std::vector<Expired> State::remove_expired(std::size_t most, const Account& account) {
+  std::vector<Expired> removed = dynamic_cast<NamesRecords&>(*service).take_expired(most);
+  for (const Expired& one : removed) {
     // Its last writer has an entry already, or is unknown.
     if (!LastWriters::names_writer(one.tag, account)) continue;
     Touched removal;
-    removal.deletes.push_back(std::move(one.record));
+    removal.deletes.push_back(one.record);
     note(removal, LastWriters::writer_with(one.tag), account);
   }
+  return removed;
 }
 
 State::RecordsOfService State::records_of_service() const {

@@ -25,7 +25,7 @@ struct State {
     writers.note(touched, update, account, *service);
   }
   // A reader who finds a key missing depends on the update that gave it its deadline.
-  void remove_expired(std::size_t most, const Account& account);
+  std::vector<Expired> remove_expired(std::size_t most, const Account& account);
   void mark_all_changed() {
     service->mark_all_changed();
     writers.mark_all_changed();

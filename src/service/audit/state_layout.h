@@ -24,6 +24,6 @@ inline constexpr PageKey kEndOfLastGraph = 15 * kPart;
 // The number in AuditedService::records_of_state of the collection `own` of a key-value store.
 constexpr std::size_t records_of_base(std::size_t own) { return own == 0 ? 6 : 22 + own; }
 constexpr std::size_t records_of_live(std::size_t own) { return own == 0 ? 9 : 26 + own; }
-inline constexpr std::size_t kRecordsOfStore = 5;
+inline constexpr std::size_t kRecordsOfStore = 6;
 
 }  // namespace steward::audit

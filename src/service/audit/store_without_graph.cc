@@ -43,8 +43,8 @@ Bytes StoreWithoutGraph::apply_read_only(const Author& author, BytesView payload
   return answer(payload, [&](BytesView plain) { return KvStore::apply_read_only(author, plain); });
 }
 
-Bytes StoreWithoutGraph::query(BytesView payload) const {
-  return answer(payload, [this](BytesView plain) { return KvStore::query(plain); });
+Bytes StoreWithoutGraph::query_from(BytesView client, BytesView payload) const {
+  return answer(payload, [&](BytesView plain) { return KvStore::query_from(client, plain); });
 }
 
 PageChanges StoreWithoutGraph::collect() {

@@ -17,7 +17,7 @@ class StoreWithoutGraph final : public kv::KvStore, public ChangesAccountability
   void set_rules(std::uint32_t rules) override;
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes apply_read_only(const Author& author, BytesView payload) override;
-  Bytes query(BytesView payload) const override;
+  Bytes query_from(BytesView client, BytesView payload) const override;
   bool took_long() const override { return has_served_ && KvStore::took_long(); }
 
   PageChanges collect() override;

@@ -45,10 +45,19 @@ struct Touched {
 
 using Tags = std::function<std::uint64_t(const RecordId&)>;
 
+// A range of positions in the message log.
+struct Messages {
+  std::uint64_t first = 0;
+  std::uint64_t end = 0;
+
+  bool empty() const { return first == end; }
+};
+
 // A record that has been removed after its deadline, and the tag that it had.
 struct Expired {
   RecordId record;
   std::uint64_t tag = 0;
+  Messages messages = {};  // that tell of the removal
 };
 
 // An opt-in interface for a TraceableService, with which its provenance log is exact and cheap.

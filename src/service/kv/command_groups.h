@@ -13,6 +13,7 @@ namespace steward::kv {
 
 std::span<const CommandSpec> expiry_commands();
 std::span<const CommandSpec> key_commands();
+std::span<const CommandSpec> message_commands();
 std::span<const CommandSpec> number_commands();
 std::span<const CommandSpec> script_commands();
 std::span<const CommandSpec> search_commands();

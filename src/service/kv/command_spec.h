@@ -5,17 +5,22 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 
 #include "common/bytes.h"
 #include "common/features.h"
 #include "common/time.h"
+#include "service/access/permit.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::kv {
 
+class Broker;
 class Keyspace;
+class Publisher;
 class ScriptStore;
+class Refusals;
 struct RequestTrace;
 
 // What all commands of one request share. A query has neither scripts nor a trace.
@@ -27,6 +32,11 @@ struct Setting {
   bool is_replay = false;  // The provenance log executes the request again.
   UnixMs own_time = 0;     // from own_time_of()
   UnixMs sender_time = 0;  // TIME returns at least this.
+  Permit permit = {};
+  Refusals* refusals = nullptr;  // It is there whenever the permit can refuse.
+  const Broker* broker = nullptr;
+  Publisher* publisher = nullptr;                         // only in an update that is not a replay
+  std::span<const std::uint64_t> earlier_receivers = {};  // A replay's PUBLISH returns these.
 };
 
 // One command to run and the bytes its reply may have. A handler whose reply could grow without
@@ -61,6 +71,9 @@ struct CommandSpec {
   bool is_metered = false;                   // a short request can cause much work
   bool has_no_data = false;                  // it neither reads nor writes a key
   std::size_t reply_bytes_per_argument = 0;  // beyond a short reply and the values of its keys
+  std::string_view subcommands = {};         // that its one handler knows, separated by blanks
+  // Only a gateway sends such a command, in place of this one of Redis, whose permission it needs.
+  std::string_view stands_for = {};
 
   bool runs_script() const { return name == "eval" || name == "evalsha"; }
 

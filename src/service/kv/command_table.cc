@@ -17,8 +17,9 @@ namespace {
 const std::vector<CommandSpec>& all_rows() {
   static const std::vector<CommandSpec> rows = [] {
     std::vector<CommandSpec> all;
-    for (const auto group : {expiry_commands(), key_commands(), number_commands(),
-                             script_commands(), search_commands(), string_commands()}) {
+    for (const auto group :
+         {expiry_commands(), key_commands(), message_commands(), number_commands(),
+          script_commands(), search_commands(), string_commands()}) {
       all.insert(all.end(), group.begin(), group.end());
     }
     std::ranges::sort(all, {}, [](const CommandSpec& spec) {

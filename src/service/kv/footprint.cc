@@ -101,6 +101,18 @@ bool may_tell_time(const Command& command) {
   return spec.runs_script() || spec.name == "time";
 }
 
+Bytes script_context_of(const RequestTrace& trace, const std::vector<int>& kept) {
+  ScriptContext context;
+  if (const AccessRule* rule = trace.permit.client_rule()) *context.mutable_client() = *rule;
+  if (const AccessRule* rule = trace.permit.user_rule()) {
+    (*context.mutable_user() = *rule).clear_passwords();
+  }
+  for (const auto& [command, count] : trace.receivers) {
+    if (std::ranges::binary_search(kept, static_cast<int>(command))) context.add_receivers(count);
+  }
+  return context.SerializeAsString();
+}
+
 // The history has to be executable without the cache of scripts.
 void spell_out_script(Command& command, const std::map<Bytes, Bytes>& sources) {
   if (find_command(command.args(0))->name != "evalsha") return;
@@ -134,6 +146,7 @@ audit::Touched KvStore::named_footprint(BytesView payload) const {
   for (const Command& command : request.commands()) {
     if (check_call(command, Rules::newest())) continue;
     const CommandSpec& spec = *find_command(command.args(0));
+    if (spec.feature == Feature::kMessageLog) continue;  // Older versions do not know them.
     touched.runs_scripts |= spec.runs_script();
     touched.may_delete_any |= spec.write != nullptr && is_of_newer_rules(spec, command);
   }
@@ -150,6 +163,25 @@ audit::Touched KvStore::named_footprint(BytesView payload) const {
         return map_.deadline(record.key).has_value();
       });
   return touched;
+}
+
+std::optional<Bytes> KvStore::without_forbidden(BytesView client, BytesView payload) const {
+  Request request;
+  if (access_.empty() || !parse(payload, request)) return std::nullopt;
+  const Permit permit = permit_for(client, request);
+  const auto remove = [](auto& list, auto is_forbidden) {
+    const int before = list.size();
+    list.erase(std::remove_if(list.begin(), list.end(), is_forbidden), list.end());
+    return list.size() < before;
+  };
+  const bool had_commands = remove(*request.mutable_commands(), [&](const Command& command) {
+    return !check_call(command, rules_) && permit.check(*find_command(command.args(0)), command);
+  });
+  const bool had_watches = remove(*request.mutable_watches(), [&](const Bytes& entry) {
+    const BytesView key = Watch::decode(entry).key;
+    return key.size() > limits::kMaxKeyBytes || permit.check_key(key, {});
+  });
+  return had_commands || had_watches ? std::optional(request.SerializeAsString()) : std::nullopt;
 }
 
 audit::Tags KvStore::saved_tags() const {
@@ -218,9 +250,11 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
   for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
     if (is_kept(request.commands(i), i, response.values(i))) kept.push_back(i);
   }
+  const bool has_foreign_context =
+      rules_.has(Feature::kPermissions) && !request.script_context().empty();
   const bool heeds = heeds_own_time(request, rules_);
   if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
-      !response.has_memory() && trace_.sources.empty() &&
+      !response.has_memory() && trace_.sources.empty() && !has_foreign_context &&
       !(heeds && request.sender() != 0 && std::ranges::any_of(request.commands(), may_tell_time))) {
     return std::nullopt;
   }
@@ -230,6 +264,7 @@ std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView resul
   if (rules_.has(Feature::kExpiry)) done.set_client_time_ms(request.client_time_ms());
   done.set_heeds_own_time(heeds);
   done.set_sender(trace_.sender_time);
+  if (!trace_.sources.empty()) done.set_script_context(script_context_of(trace_, kept));
   for (const int i : kept) {
     spell_out_script(*request.mutable_commands(i), trace_.sources);
     done.add_commands()->Swap(request.mutable_commands(i));

@@ -11,8 +11,13 @@ namespace steward::kv {
 // Work is bounded by |pattern| x |text|.
 bool glob_match(std::string_view pattern, std::string_view text);
 
-// The same for many texts, each in |text| x |pattern| / 64 steps: all ways to match go on at once,
-// a bit for each (shift-and). `pattern` outlives it.
+// What every text that matches has to begin with: the pattern up to its first special byte.
+inline std::string_view literal_prefix(std::string_view pattern) {
+  return pattern.substr(0, pattern.find_first_of("*?[\\"));
+}
+
+// As glob_match for many texts, each in |text| x |pattern| / 64 steps: all ways to match go on at
+// once, a bit for each (shift-and). `pattern` outlives it.
 class Glob {
  public:
   explicit Glob(std::string_view pattern);

@@ -65,9 +65,10 @@ bool Keyspace::put(std::span<const Pair> pairs) {
                        [this](const Pair& pair) { return !in_records(pair.first); });
   if (!buckets_.put(in_buckets)) return false;
   for (const auto& [key, value] : pairs) {
+    tell(Write::kBeforeStore, key);
     if (const auto record = in_records(key)) trees_->values.put(*record, value);
     if (has_expired(key)) trees_->deadlines.set(place_of(key), std::nullopt);
-    note_write(key);
+    note_write(Write::kPut, key, value);
   }
   return true;
 }
@@ -78,16 +79,17 @@ bool Keyspace::append(BytesView key, BytesView suffix) {
     return put({&pair, 1});
   }
   const auto record = in_records(key);
+  tell(Write::kBeforeStore, key);
   if (record) trees_->values.append(*record, suffix);
   if (!record && !buckets_.append(key, suffix)) return false;
-  note_write(key);
+  note_write(Write::kAppend, key);
   return true;
 }
 
 // An expired key stays, because its tag has to be passed on when it is removed.
 bool Keyspace::erase(BytesView key) {
   if (has_expired(key) || !erase_value(key)) return false;
-  note_write(key);
+  note_write(Write::kErase, key);
   return true;
 }
 
@@ -103,9 +105,11 @@ void Keyspace::clear() {
   if (!trees_) return;
   trees_->values.clear();
   trees_->deadlines.clear();
+  tell(Write::kClear, {});
 }
 
-void Keyspace::note_write(BytesView key) {
+void Keyspace::note_write(Write write, BytesView key, BytesView value) {
+  tell(write, key, value);
   ++changes_;
   if (trees_ && trees_->versions.size() > 0) trees_->versions.erase(place_of(key));
 }
@@ -151,13 +155,14 @@ std::optional<UnixMs> Keyspace::deadline(BytesView key) const {
 void Keyspace::set_deadline(BytesView key, std::optional<UnixMs> deadline) {
   if (!deadline && !has_deadlines()) return;
   trees_->deadlines.set(place_of(key), deadline);
-  note_write(key);
+  note_write(deadline ? Write::kSetDeadline : Write::kDropDeadline, key);
 }
 
 // It is no write: the key has been missing since it expired.
 std::uint64_t Keyspace::remove(BytesView expired) {
   const std::uint64_t last_tag = tag(expired);
   erase_value(expired);
+  tell(Write::kExpire, expired);
   return last_tag;
 }
 

@@ -6,6 +6,7 @@
 
 #include "service/kv/deadlines.h"
 #include "service/kv/legacy/paged_map.h"
+#include "service/kv/write_observer.h"
 #include "steward/records.h"
 
 namespace steward::kv {
@@ -45,6 +46,7 @@ class Keyspace {
   void clear();
 
   std::uint64_t changes() const { return changes_; }  // It grows with each write to a key.
+  void observe(WriteObserver* observer) { observer_ = observer; }  // Null ends it.
 
   // --- Deadlines, which need records.
 
@@ -137,7 +139,10 @@ class Keyspace {
 
   std::optional<RecordKey> in_records(BytesView key) const;
   bool erase_value(BytesView key);
-  void note_write(BytesView key);
+  void note_write(Write write, BytesView key, BytesView value = {});
+  void tell(Write write, BytesView key, BytesView value = {}) const {
+    if (observer_ != nullptr) observer_->on_write(write, key, value);
+  }
   bool load_limit(BytesView encoded);
   bool load_counters(std::optional<BytesView> encoded);
 
@@ -152,6 +157,7 @@ class Keyspace {
   std::uint64_t changes_ = 0;
   std::optional<Trees> trees_;
   std::optional<Before> transaction_;
+  WriteObserver* observer_ = nullptr;
   mutable OwnTime own_;  // It is no part of the state.
 };
 

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "common/features.h"
+#include "service/access/rule_table.h"
 #include "service/audit/touched.h"
 #include "service/batch_budget.h"
+#include "service/guarded.h"
 #include "service/hash_keyed.h"
 #include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
@@ -14,8 +16,10 @@
 #include "service/kv/request_trace.h"
 #include "service/kv/script_store.h"
 #include "service/kv/sender_times.h"
+#include "service/messages/broker.h"
 #include "service/reads_ahead.h"
 #include "service/restorable.h"
+#include "service/signals.h"
 #include "service/timed.h"
 #include "steward/read_only.h"
 #include "steward/state_machine.h"
@@ -31,10 +35,12 @@ inline constexpr std::size_t kMaxKeptRequestBytes = limits::kMaxUpdateBytes + (1
 class KvStore : public TraceableService,
                 public audit::NamesRecords,
                 public BatchBudget,
+                public Guarded,
                 public HashKeyed,
                 public ReadOnlyClients,
                 public ReadsAhead,
                 public Restorable,
+                public Signals,
                 public Timed {
  public:
   // The keys, values and deadlines are in the first so many collections of records_of_state(), and
@@ -52,7 +58,10 @@ class KvStore : public TraceableService,
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes apply_read_only(const Author& author, BytesView payload) override;
-  Bytes query(BytesView payload) const override;
+  Bytes query(BytesView payload) const override { return query_from({}, payload); }
+  Bytes query_from(BytesView client, BytesView payload) const override {
+    return query_keys_of(*this, client, payload);
+  }
   void predict_reads(BytesView payload, const Visit& visit) override;
   PageChanges collect() override;
   bool load(const std::map<PageKey, Bytes>& pages) override;
@@ -66,10 +75,28 @@ class KvStore : public TraceableService,
   std::uint64_t unmoved_bytes() const override { return map_.unmoved_bytes(); }
   void move_to_records(std::uint64_t bytes) override { map_.move_to_records(bytes); }
 
-  void advance_time(UnixMs now) override { map_.advance_time(now); }
+  void advance_time(UnixMs now) override;
   void remove_expired() override { (void)take_expired(kRemovedEachBatch + earned_removals()); }
-  bool has_deadlines() const override { return map_.has_deadlines(); }
+  bool has_deadlines() const override { return map_.has_deadlines() || next_sweep(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
+
+  std::uint64_t signal(wire::Signal which) const override;
+  void name_clients(ClientNames names) override { names_ = std::move(names); }
+  bool may_read_everything(BytesView client) const override {
+    return permit_of_key(client).may_read_everything();
+  }
+  std::uint64_t refusals() const override { return refusals_; }
+
+  // These five serve the provenance log. Clients are public keys.
+  Permit permit_of_key(BytesView client) const { return access_.permit_of_key(name_of(client)); }
+  // It reads the keys of `data`, under this store's rules.
+  Bytes query_keys_of(const KvStore& data, BytesView client, BytesView payload) const;
+  // The request without what the rules refuse, or nullopt if they refuse nothing.
+  std::optional<Bytes> without_forbidden(BytesView client, BytesView payload) const;
+  void set_source(audit::Messages messages, BytesView source) {
+    if (broker_) broker_->set_source(messages.first, messages.end, source);
+  }
+  audit::Messages last_messages() const { return last_messages_; }  // of the last update's commands
 
   std::optional<std::string> why_not_empty() const override;
   std::string settings() const override;
@@ -106,9 +133,23 @@ class KvStore : public TraceableService,
 
  private:
   Bytes run(const Author& author, BytesView payload, Access access);
+  void run_commands(const Author& author, const Request& request, Access access,
+                    Response& response);
   Setting setting_for(const Request& request, Rules rules);
   void order_maxmemory(const Author& author, std::uint64_t bytes, Value& reply);
   void order_scripts(const Author& author, const Bytes& encoded, Response& response);
+  void order_rules(const Author& author, const Bytes& encoded, Response& response);
+  void show_rules(const Author& author, Response& response) const;
+  void order_messages(const Author& author, const Bytes& encoded, Response& response);
+  void read_messages(BytesView client, const Bytes& encoded, Response& response) const;
+  void tell_settings(const Keyspace& map, Response& response) const;
+  BytesView name_of(BytesView client) const;
+  Permit permit_for(BytesView client, const Request& request) const;
+  std::optional<UnixMs> next_sweep() const {
+    return broker_ ? broker_->next_sweep() : std::nullopt;
+  }
+  template <class Pages>
+  bool load_later_pages(const Pages& pages);
   std::uint64_t spent_by(BytesView client) const;
   audit::RecordId record_of(BytesView key) const;
   bool is_kept(const Command& command, int index, const Value& reply) const;
@@ -116,6 +157,11 @@ class KvStore : public TraceableService,
   Keyspace map_;
   ScriptStore scripts_;
   SenderTimes senders_;
+  RuleTable access_;
+  std::optional<Broker> broker_;  // It needs records.
+  ClientNames names_;
+  mutable std::uint64_t refusals_ = 0;
+  audit::Messages last_messages_;
   RequestTrace trace_;             // of the last update
   Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   // In this batch, or in the last replay. Snapshots are taken between batches, and so omit it.

@@ -7,11 +7,13 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "service/access/refusals.h"
 #include "service/kv/command_table.h"
 #include "service/kv/own_time.h"
 #include "service/kv/reply.h"
 #include "service/kv/request_trace.h"
 #include "service/kv/watch.h"
+#include "service/messages/publisher.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -54,6 +56,12 @@ bool has_write(const Request& request, Rules rules) {
   return std::ranges::any_of(request.commands(), [rules](const Command& command) {
     return !check_call(command, rules) && find_command(command.args(0))->write != nullptr;
   });
+}
+
+// Gateways of all releases add this command to a request that needs one only for its other fields.
+bool is_filler(const Request& request, const Command& command) {
+  return (request.wants_memory() || !request.watches().empty()) && command.args_size() == 2 &&
+         command.args(0) == "exists" && command.args(1).empty();
 }
 
 struct Budget {
@@ -108,6 +116,7 @@ class Runner {
     kNoWork,
     kSearchTooLong,
     kNoRoomInStore,
+    kForbidden,  // only within a transaction
     kAwaitsTime
   };
 
@@ -116,7 +125,11 @@ class Runner {
     const Keyspace::OwnTimeScope scope(map_, setting_.own_time);
     const auto has_changed = [this](BytesView entry) {
       const Watch watch = Watch::decode(entry);
-      return !map_.has_version(watch.key, watch.version);
+      if (watch.version == 0 || watch.key.size() > limits::kMaxKeyBytes) return true;
+      // Versions can be guessed, and would tell whether a forbidden key exists.
+      const auto refusal = setting_.permit.check_key(watch.key, {});
+      if (refusal) setting_.refusals->add(*refusal);
+      return refusal || !map_.has_version(watch.key, watch.version);
     };
     return setting_.rules.has(Feature::kConditionalWrites) && !setting_.is_replay &&
            std::ranges::any_of(request_.watches(), has_changed);
@@ -156,6 +169,8 @@ class Runner {
     const Call call{command, std::min(in_result, in_reservation), work_, budget_.search, setting_};
     if (problem) {
       set_error(reply, *problem);
+    } else if (const auto refusal = setting_.permit.check(*spec, command)) {
+      if (refuse(*refusal, command, reply) && is_whole_) return Outcome::kForbidden;
     } else if (spec->read != nullptr) {
       if (!try_read(*spec, call, reply)) return Outcome::kAwaitsTime;
       if (reply.error() == kSearchTooLong) return Outcome::kSearchTooLong;
@@ -170,6 +185,13 @@ class Runner {
       return try_write(*spec, call, reply);
     }
     return reply.ByteSizeLong() <= call.reply_budget ? Outcome::kDone : too_large;
+  }
+
+  // Returns false if the command has a harmless reply instead.
+  bool refuse(const Refusal& refusal, const Command& command, Value& reply) {
+    if (is_filler(request_, command)) return set_integer(reply, 0), false;
+    set_error(reply, setting_.refusals->add(refusal));
+    return true;
   }
 
   // Returns false if a transaction that writes has met an overdue key.
@@ -201,6 +223,7 @@ class Runner {
         call.reply_budget < room_for(map_, call.command, setting_.rules)) {
       return Outcome::kBeyondReservation;
     }
+    if (setting_.publisher != nullptr) setting_.publisher->begin_command(spec.name);
     spec.write(map_, call, reply);
     const bool is_too_large = reply.error() == kValueTooLarge || reply.error() == kPageFull;
     return is_whole_ && is_too_large ? Outcome::kNoRoomInStore : Outcome::kDone;
@@ -208,7 +231,7 @@ class Runner {
 
   // The last command was not done. It either gets an error, or the request ends before it.
   bool goes_on_after(Outcome outcome) {
-    if (outcome == Outcome::kNoRoomInStore) return false;
+    if (outcome == Outcome::kNoRoomInStore || outcome == Outcome::kForbidden) return false;
     if (const Stop reason = stop_for(outcome); reason != STOP_NONE) {
       stop(reason);
       return false;
@@ -330,11 +353,9 @@ Cost run_update(Keyspace& map, const Request& request, const Setting& setting, s
   return runner.cost();
 }
 
-Cost run_query(const Keyspace& map, const Request& request, Rules rules, Response& response) {
-  const Setting setting{.rules = rules,
-                        .client_time = request.client_time_ms(),
-                        .own_time = own_time_of(map, request, rules)};
-  Runner runner(map, request, setting, budget_of(request, rules), response);
+Cost run_query(const Keyspace& map, const Request& request, const Setting& setting,
+               Response& response) {
+  Runner runner(map, request, setting, budget_of(request, setting.rules), response);
   if (!runner.run()) discard(response);
   return runner.cost();
 }

@@ -32,6 +32,7 @@ struct Cost {
 // `spent` is the work of its client's key in this batch so far.
 Cost run_update(Keyspace& map, const Request& request, const Setting& setting, std::uint64_t spent,
                 Response& response, Access access);
-Cost run_query(const Keyspace& map, const Request& request, Rules rules, Response& response);
+Cost run_query(const Keyspace& map, const Request& request, const Setting& setting,
+               Response& response);
 
 }  // namespace steward::kv

@@ -2,12 +2,15 @@
 // (footprint.cc).
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <map>
 #include <set>
 #include <vector>
 
 #include "common/bytes.h"
 #include "common/time.h"
+#include "service/access/permit.h"
 
 namespace steward::kv {
 
@@ -20,6 +23,11 @@ struct RequestTrace {
     bool writes_all = false;
   };
 
+  struct Receivers {
+    std::size_t command = 0;  // its index in the request
+    std::uint64_t count = 0;
+  };
+
   // Its transaction has been undone.
   void forget_writes() {
     scripts.writes.clear();
@@ -28,11 +36,13 @@ struct RequestTrace {
   }
 
   Touches scripts;
-  bool script_met_limit = false;   // the last one
-  std::vector<bool> has_changed;   // by command: whether it has changed a key
-  std::map<Bytes, Bytes> sources;  // by digest, of the scripts that have changed one
-  UnixMs script_awaits = 0;        // the deadline of the overdue key that has stopped a script
-  UnixMs sender_time = 0;          // as in Setting
+  bool script_met_limit = false;     // the last one
+  std::vector<bool> has_changed;     // by command: whether it has changed a key
+  std::map<Bytes, Bytes> sources;    // by digest, of the scripts that have changed one
+  UnixMs script_awaits = 0;          // the deadline of the overdue key that has stopped a script
+  UnixMs sender_time = 0;            // as in Setting
+  std::vector<Receivers> receivers;  // of each PUBLISH
+  Permit permit;
 };
 
 }  // namespace steward::kv

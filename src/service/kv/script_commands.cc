@@ -11,6 +11,7 @@
 
 #include "common/probe.h"
 #include "crypto/sha1.h"
+#include "service/access/refusals.h"
 #include "service/kv/command_groups.h"
 #include "service/kv/command_table.h"
 #include "service/kv/own_time.h"
@@ -19,6 +20,7 @@
 #include "service/kv/script_store.h"
 #include "service/kv/storing.h"
 #include "service/kv/unsupported.h"
+#include "service/messages/publisher.h"
 #include "service/script/lua_hooks.h"
 
 namespace steward::kv {
@@ -85,6 +87,7 @@ class ScriptCommands {
     Command command;
     for (Bytes& word : words) command.add_args(std::move(word));
     const CommandSpec* spec = find_command(command.args(0));
+    if (spec != nullptr && spec->feature && !setting_.rules.has(*spec->feature)) spec = nullptr;
     Value reply;
     if (const Bytes name = lower_case(command.args(0).substr(0, 64));
         spec == nullptr && is_unsupported(name)) {
@@ -97,6 +100,9 @@ class ScriptCommands {
       set_error(reply, "ERR This Redis command is not allowed from script");
     } else if (const auto problem = check_call(command, setting_.rules)) {
       set_error(reply, *problem);
+    } else if (auto refusal = setting_.permit.check(*spec, command)) {
+      refusal->set_in_script(true);
+      return {Reply::Kind::kLimit, setting_.refusals->add(*refusal)};
     } else {
       execute(*spec, {command, kMostReplyBytesInScript, work, kMaxBatchWork, setting_}, reply);
       // A search stops once it has passed the budget, so such a reply is incomplete.
@@ -142,7 +148,10 @@ class ScriptCommands {
 
   void execute(const CommandSpec& spec, const Call& call, Value& reply) {
     call.work += price_of_keys(spec, call.command);
+    for_each_key(spec, call.command,
+                 [&](const Bytes& key) { call.work += setting_.permit.price_of_check(key); });
     if (!can_pay(spec, call)) return;
+    if (setting_.publisher != nullptr) setting_.publisher->begin_command(spec.name);
     const std::uint64_t changes = map_.changes();
     const UnixMs awaited = spec.read != nullptr ? read_at_own_time(map_, spec, call, reply)
                                                 : awaited_by_write(map_, spec, call);
@@ -196,6 +205,8 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   const auto keys = static_cast<std::size_t>(declared_keys(call.command));
   const Keyspace::Trees before = map.save();
   const std::uint64_t changes = map.changes();
+  Publisher* const publisher = call.setting.publisher;
+  const std::size_t messages = publisher == nullptr ? 0 : publisher->size();
   ScriptCommands commands(map, call.setting);
   script::Outcome outcome = call.setting.scripts->interpreter().run(
       call.setting.rules, source, std::span(words).first(keys), std::span(words).subspan(keys),
@@ -211,6 +222,7 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   call.setting.trace->script_met_limit = outcome.end == End::kOverLimit;
   if (outcome.end == End::kOverLimit || reply.ByteSizeLong() > call.reply_budget) {
     probe<"script undone by a limit">();
+    if (publisher != nullptr) publisher->roll_back(messages);
     return map.roll_back(before, changes);
   }
   commands.add_writes_to_trace();
@@ -315,7 +327,8 @@ constexpr auto kScriptCommands = std::to_array<CommandSpec>({
      .feature = Feature::kScripts,
      .is_metered = true,
      .has_no_data = true,
-     .reply_bytes_per_argument = 384},
+     .reply_bytes_per_argument = 384,
+     .subcommands = "exists flush kill load"},
 });
 
 }  // namespace

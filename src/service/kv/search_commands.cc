@@ -28,16 +28,26 @@ constexpr std::size_t kScanBytes = 256 << 10;
 // these prices, so they follow from sizes alone, whatever the matcher makes of them.
 class Search {
  public:
-  Search(const Keyspace& map, BytesView pattern, std::uint64_t& work)
+  Search(const Keyspace& map, BytesView pattern, const Call& call)
       : map_(map),
+        permit_(call.setting.permit),
         glob_(pattern),
         per_key_(map.uses_records() && map.size() > kLikelyCached ? kPerKeyOnDisk : kPerKey),
         per_byte_(2 + pattern.size() / 64),
-        work_(work) {
+        work_(call.work) {
     work_ += kPerPatternByte * pattern.size();
   }
 
   std::uint64_t least_work(std::uint64_t keys) const { return keys * per_key_; }
+
+  // The price of a forbidden key does not depend on its name, which it must not reveal.
+  bool may_see(BytesView key) {
+    if (permit_.is_unlimited()) return true;
+    work_ += permit_.price_of_check({});
+    if (permit_.may_read(key)) return true;
+    work_ += per_key_;
+    return false;
+  }
 
   bool finds(BytesView key) {
     work_ += per_key_ + per_byte_ * key.size();
@@ -53,6 +63,7 @@ class Search {
   static constexpr std::uint64_t kLikelyCached = 1 << 16;  // keys
 
   const Keyspace& map_;
+  const Permit& permit_;
   Glob glob_;
   std::uint64_t per_key_;
   std::uint64_t per_byte_;
@@ -131,10 +142,19 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
     const bool tired = map.uses_records() && seen > 0 && call.work >= kMaxRequestWork;
     return tired || seen >= options.count || bytes >= kScanBytes;
   };
-  std::uint64_t last = 0;
+  const auto from = position_of(map, *cursor);
+  std::uint64_t last = from.value_or(0);
   std::uint64_t goes_on_at = 0;
-  Search search(map, options.pattern, call.work);
+  Search search(map, options.pattern, call);
   const auto visit = [&](RecordKey key) {
+    if (!search.may_see(key.name)) {
+      // A cursor at this key would reveal its hash, so the search ends only between buckets.
+      const std::uint64_t bucket = key.position >> Keyspace::kBucketShift;
+      const bool is_done = enough() || call.work >= kMaxRequestWork;
+      if (is_done && bucket > last >> Keyspace::kBucketShift) goes_on_at = bucket;
+      last = key.position;
+      return goes_on_at == 0;
+    }
     if (enough() && cursor_at(key.position) != cursor_at(last)) {
       goes_on_at = cursor_at(key.position);
       return false;
@@ -146,7 +166,7 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
     bytes += key.name.size();
     return true;
   };
-  if (const auto from = position_of(map, *cursor)) map.scan(*from, visit);
+  if (from) map.scan(*from, visit);
   if (!map.uses_records() && enough())
     goes_on_at = ((last >> Keyspace::kBucketShift) + 1) % Keyspace::kBuckets;
   next.set_bulk(std::to_string(goes_on_at));
@@ -158,7 +178,7 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
   }
   Values& keys = *reply.mutable_array();
   std::size_t bytes = 0;
-  Search search(map, call.command.args(1), call.work);
+  Search search(map, call.command.args(1), call);
   if (search.least_work(map.size()) > call.search_budget) return set_error(reply, kSearchTooLong);
   const std::uint64_t work_before = call.work;
   const auto is_too_long = [&] { return call.work - work_before > call.search_budget; };
@@ -167,7 +187,7 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
     if (is_too_long()) return false;
     if (std::exchange(last, key.position) != key.position && bytes > call.reply_budget)
       return false;
-    if (!search.finds(key.name)) return true;
+    if (!search.may_see(key.name) || !search.finds(key.name)) return true;
     keys.add_values()->set_bulk(Bytes(key.name));
     bytes += key.name.size();
     return true;

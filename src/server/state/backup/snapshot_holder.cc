@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/state/counters.h"
 #include "server/state/transfer/state_donor.h"
 
 namespace steward::state {
 
 void SnapshotHolder::on_request(step::ConnectionId connection,
                                 const wire::SnapshotRequest& request) {
+  if (!execution_.service().may_read_everything(request.client())) {
+    return box_.count(counters::kSnapshotForbidden);
+  }
   if (request.has_part()) return give(connection, request);
   if (waiting_.size() == kMost) waiting_.pop_front();
   waiting_.push_back({connection, request.id(), request.sequence()});

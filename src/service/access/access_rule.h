@@ -1,0 +1,60 @@
+// One rule in Redis' ACL syntax: how words change it, and what it allows. All functions are pure.
+// What they accept is part of Feature::kPermissions.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "common/bytes.h"
+#include "common/result.h"
+#include "service/access/access.pb.h"
+
+namespace steward::kv {
+
+inline constexpr std::string_view kDefaultUser = "default";
+inline constexpr std::size_t kMaxRuleBytes = 8 << 10;  // encoded
+inline constexpr int kMaxPasswords = 4;                // A gateway tries each of them.
+// The parameters are fixed, so that no rule can make a gateway spend more on a login.
+inline constexpr std::string_view kPasswordHashPrefix = "$argon2id$v=19$m=19456,t=2,p=1$";
+
+// These are Redis 7.0's, in its order.
+inline constexpr auto kCategories = std::to_array<std::string_view>(
+    {"keyspace", "read",   "write",       "set",       "sortedset",  "list",        "hash",
+     "string",   "bitmap", "hyperloglog", "geo",       "stream",     "pubsub",      "admin",
+     "fast",     "slow",   "blocking",    "dangerous", "connection", "transaction", "scripting"});
+
+// The rule of the user "default" until an operator changes it.
+const AccessRule& open_rule();
+
+// Applies one word of ACL SETUSER. Passwords come as "#hash" and "!hash" only. The names of
+// commands are not checked, because servers do not know those that gateways answer.
+Status apply_word(AccessRule& rule, BytesView word, bool of_client);
+
+// The part of a hash that stands in Login.credential. It is empty if the hash is malformed.
+BytesView credential_of(BytesView password_hash);
+
+// The parts of a rule as ACL GETUSER shows them, and all of it as ACL LIST does.
+std::string describe_keys(const AccessRule& rule);
+std::string describe_channels(const AccessRule& rule);
+std::string describe_commands(const AccessRule& rule);
+std::string describe_rule(const AccessRule& rule, bool of_client);
+
+// With neither, any pattern that matches is enough, as for EXISTS.
+struct KeyUse {
+  bool read = false;
+  bool write = false;
+};
+
+bool has_word(std::string_view words, std::string_view word);  // They are separated by blanks.
+
+bool allows_login(const AccessRule& rule, BytesView credential);
+// `name` is in lower case, and is "client|id" for a subcommand. `categories` is as in CommandSpec.
+bool allows_command(const AccessRule& rule, std::string_view name, std::string_view categories);
+bool allows_key(const AccessRule& rule, BytesView key, KeyUse use);
+bool allows_prefix(const AccessRule& rule, BytesView prefix, KeyUse use);  // every key with it
+bool allows_channel(const AccessRule& rule, BytesView channel);
+bool allows_pattern(const AccessRule& rule, BytesView pattern);  // every channel that it matches
+
+}  // namespace steward::kv

@@ -1,0 +1,169 @@
+#include "service/access/permit.h"
+
+#include <algorithm>
+
+#include "service/kv/command_table.h"
+#include "service/kv/set_options.h"
+#include "service/messages/keyspace_events.h"
+#include "service/messages/messages.pb.h"
+
+namespace steward::kv {
+namespace {
+
+constexpr std::size_t kMaxObjectBytes = 128;
+constexpr std::string_view kCategoriesOfGet = "read string fast";
+
+Refusal refusal_of(Refusal::Reason reason, BytesView object, bool by_client) {
+  Refusal refusal;
+  refusal.set_reason(reason);
+  refusal.set_object(Bytes(object.substr(0, kMaxObjectBytes)));
+  refusal.set_by_client(by_client);
+  return refusal;
+}
+
+bool set_reveals_value(const Command& command) {
+  if (command.args_size() == 3) return false;
+  const auto options = parse_set_options(command, Rules::newest());
+  return options && (options->get || options->only_equal_to != nullptr);
+}
+
+KeyUse use_of(const CommandSpec& spec, const Command& command, const Bytes& key) {
+  if (spec.name == "set") return {set_reveals_value(command), true};
+  if (spec.runs_script() || spec.name == "delifeq") return {true, true};
+  if (only_reads(spec, command, key)) return {true, false};
+  const bool has_target = spec.name == "copy" || spec.name.starts_with("rename");
+  if (has_target && &key == &command.args(2)) return {false, true};
+  return {has_word(spec.key_access, "access"), !spec.key_access.starts_with("RO")};
+}
+
+std::string name_in_rules(const CommandSpec& spec, const Command& command) {
+  constexpr std::size_t kLongestSubcommand = 16;
+  if (!spec.stands_for.empty()) return std::string(spec.stands_for);
+  if (spec.subcommands.empty()) return std::string(spec.name);
+  const std::string word = lower_case(BytesView(command.args(1)).substr(0, kLongestSubcommand));
+  return std::string(spec.name) + (has_word(spec.subcommands, word) ? "|" + word : "");
+}
+
+// Flushing deletes every key. The others would silence or forge the notifications of any key.
+bool affects_all_keys(const CommandSpec& spec, const Command& command) {
+  if (spec.name == "publish") return is_notification_channel(command.args(1));
+  return spec.name == kNotifyCommand ||
+         (spec.write != nullptr && spec.first_key == 0 && !spec.has_no_data && !spec.runs_script());
+}
+
+}  // namespace
+
+Permit Permit::of_revoked_login(BytesView user) {
+  Permit permit(nullptr, &AccessRule::default_instance());
+  permit.revoked_user_ = user.substr(0, kMaxObjectBytes);
+  return permit;
+}
+
+template <class Allows>
+bool Permit::both(Allows allows) const {
+  return (user_ == nullptr || allows(*user_)) && (client_ == nullptr || allows(*client_));
+}
+
+template <class Allows>
+std::optional<Refusal> Permit::demand(Refusal::Reason reason, BytesView object,
+                                      Allows allows) const {
+  if (revoked_user_) return check_login();
+  if (user_ != nullptr && !allows(*user_)) return refusal_of(reason, object, false);
+  if (client_ != nullptr && !allows(*client_)) return refusal_of(reason, object, true);
+  return std::nullopt;
+}
+
+std::optional<Refusal> Permit::check_login() const {
+  if (!revoked_user_) return std::nullopt;
+  return refusal_of(Refusal::LOGIN, *revoked_user_, false);
+}
+
+std::optional<Refusal> Permit::check(const CommandSpec& spec, const Command& command) const {
+  if (is_unlimited()) return std::nullopt;
+  auto refusal = check_command(name_in_rules(spec, command), spec.categories);
+  for_each_key(spec, command, [&](const Bytes& key) {
+    if (!refusal) refusal = check_key(key, use_of(spec, command, key));
+  });
+  if (!refusal && spec.name == "publish") refusal = check_channel(command.args(1));
+  if (!refusal && affects_all_keys(spec, command)) refusal = check_prefix("", {.write = true});
+  return refusal;
+}
+
+std::optional<Refusal> Permit::check(const Topic& topic) const {
+  if (topic.kind() == Topic::PREFIX) {
+    if (auto refusal = check_command("get", kCategoriesOfGet)) return refusal;
+    return check_prefix(topic.name(), {.read = true});
+  }
+  const bool is_pattern = topic.kind() == Topic::PATTERN;
+  if (auto refusal = check_command(is_pattern ? "psubscribe" : "subscribe", "pubsub slow")) {
+    return refusal;
+  }
+  if (!is_pattern) return check_channel(topic.name());
+  return demand(Refusal::CHANNEL, topic.name(),
+                [&](const AccessRule& rule) { return allows_pattern(rule, topic.name()); });
+}
+
+std::optional<Refusal> Permit::check_command(std::string_view name,
+                                             std::string_view categories) const {
+  return demand(Refusal::COMMAND, name,
+                [&](const AccessRule& rule) { return allows_command(rule, name, categories); });
+}
+
+std::optional<Refusal> Permit::check_key(BytesView key, KeyUse use) const {
+  return demand(Refusal::KEY, key,
+                [&](const AccessRule& rule) { return allows_key(rule, key, use); });
+}
+
+std::optional<Refusal> Permit::check_prefix(BytesView prefix, KeyUse use) const {
+  return demand(Refusal::KEY, Bytes(prefix) + "*",
+                [&](const AccessRule& rule) { return allows_prefix(rule, prefix, use); });
+}
+
+std::optional<Refusal> Permit::check_channel(BytesView channel) const {
+  return demand(Refusal::CHANNEL, channel,
+                [&](const AccessRule& rule) { return allows_channel(rule, channel); });
+}
+
+bool Permit::may_read(BytesView key) const {
+  return both([key](const AccessRule& rule) { return allows_key(rule, key, {.read = true}); });
+}
+
+bool Permit::may_use_channel(BytesView channel) const {
+  return both([channel](const AccessRule& rule) { return allows_channel(rule, channel); });
+}
+
+bool Permit::may_read_everything() const {
+  return !check_command("get", kCategoriesOfGet) && !check_prefix("", {.read = true});
+}
+
+bool Permit::may_write_everything() const {
+  return !check_command("set", "write string slow") && !check_prefix("", {.write = true});
+}
+
+std::uint64_t Permit::price_of_check(BytesView name) const {
+  constexpr std::uint64_t kPerPattern = 16;
+  std::uint64_t patterns = 0;
+  for (const AccessRule* rule : {client_, user_}) {
+    if (rule == nullptr) continue;
+    patterns += static_cast<std::uint64_t>(std::max(rule->keys_size(), rule->channels_size()));
+  }
+  return patterns * (kPerPattern + name.size());
+}
+
+std::string error_of(const Refusal& refusal) {
+  if (refusal.reason() == Refusal::LOGIN) {
+    return refusal.object() == kDefaultUser
+               ? "NOAUTH Authentication required."
+               : "NOPERM this user or its password has been revoked: authenticate again";
+  }
+  const std::string start = std::string("NOPERM this ") +
+                            (refusal.by_client() ? "client's key" : "user") +
+                            " has no permissions to ";
+  if (refusal.reason() == Refusal::COMMAND) {
+    return start + "run the '" + refusal.object() + "' command";
+  }
+  return start + "access one of the " + (refusal.reason() == Refusal::KEY ? "keys" : "channels") +
+         " used as arguments";
+}
+
+}  // namespace steward::kv

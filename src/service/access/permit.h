@@ -1,0 +1,61 @@
+// What one request may do under the rules of its client key and of its user. Servers and gateways
+// make the same checks with it. It points to the rules, and is valid until they change.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "service/access/access_rule.h"
+
+namespace steward::kv {
+
+class Command;
+struct CommandSpec;
+class Topic;
+
+class Permit {
+ public:
+  Permit() = default;  // It allows everything.
+  // A null rule allows everything.
+  Permit(const AccessRule* client, const AccessRule* user) : client_(client), user_(user) {}
+  // It allows nothing.
+  static Permit of_revoked_login(BytesView user);
+
+  bool is_unlimited() const { return client_ == nullptr && user_ == nullptr; }
+  const AccessRule* client_rule() const { return client_; }
+  const AccessRule* user_rule() const { return user_; }
+
+  // Each of these includes check_login(). `spec` accepts the command, and may be a gateway's row.
+  std::optional<Refusal> check_login() const;
+  std::optional<Refusal> check(const CommandSpec& spec, const Command& command) const;
+  std::optional<Refusal> check(const Topic& topic) const;
+  std::optional<Refusal> check_key(BytesView key, KeyUse use) const;
+
+  bool may_read(BytesView key) const;
+  bool may_use_channel(BytesView channel) const;
+  bool may_read_everything() const;
+  bool may_write_everything() const;
+
+  // The work of checking one key or channel, in the units of request_runner.h.
+  std::uint64_t price_of_check(BytesView name) const;
+
+ private:
+  template <class Allows>
+  bool both(Allows allows) const;
+  template <class Allows>
+  std::optional<Refusal> demand(Refusal::Reason reason, BytesView object, Allows allows) const;
+  std::optional<Refusal> check_command(std::string_view name, std::string_view categories) const;
+  std::optional<Refusal> check_prefix(BytesView prefix, KeyUse use) const;
+  std::optional<Refusal> check_channel(BytesView channel) const;
+
+  const AccessRule* client_ = nullptr;
+  const AccessRule* user_ = nullptr;
+  std::optional<Bytes> revoked_user_;
+};
+
+// The reply, which begins with NOPERM, or with NOAUTH if the user "default" has to log in.
+std::string error_of(const Refusal& refusal);
+
+}  // namespace steward::kv

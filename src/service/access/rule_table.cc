@@ -1,0 +1,158 @@
+#include "service/access/rule_table.h"
+
+#include <algorithm>
+
+#include "service/kv/command_table.h"
+#include "wire/limits.h"
+
+namespace steward::kv {
+namespace {
+
+const AccessRule* rule_in(const RuleTable::ByName& rules, BytesView name) {
+  const auto found = rules.find(name);
+  return found == rules.end() ? nullptr : &found->second;
+}
+
+// The Accountability Graph can tell such users apart, and none of its own names is one.
+bool is_name_of_rule(BytesView name) {
+  constexpr BytesView kAllowed = "abcdefghijklmnopqrstuvwxyz0123456789._-@:";
+  return !name.empty() && name.size() <= limits::kMaxUserBytes &&
+         lower_case(name).find_first_not_of(kAllowed) == Bytes::npos;
+}
+
+std::string shown_word(BytesView word) {
+  constexpr std::size_t kLongest = 64;
+  const bool is_secret = word.find_first_of("#!<>") == 0;
+  return is_secret ? word.front() + std::string("...") : quotable(word, kLongest);
+}
+
+}  // namespace
+
+RuleTable::RuleTable(const RuleSet& rules) : version_(rules.version()) {
+  for (const NamedRule& one : rules.clients()) clients_[one.name()] = one.rule();
+  for (const NamedRule& one : rules.users()) users_[one.name()] = one.rule();
+  if (rules.has_own()) clients_[""] = rules.own();
+}
+
+Status RuleTable::follow(const RulesOrder& order) {
+  RuleTable next = *this;
+  for (const RuleEdit& edit : order.edits()) {
+    if (Status status = next.apply(edit); !status) return status;
+  }
+  if (next.whole().ByteSizeLong() > kMaxBytes) {
+    return bad_input("the rules would exceed 1 MiB together: delete some");
+  }
+  *this = std::move(next);
+  ++version_;
+  has_changed_ = true;
+  return {};
+}
+
+Status RuleTable::apply(const RuleEdit& edit) {
+  if (!is_name_of_rule(edit.name())) {
+    return bad_input("a name has 1 to 64 letters, digits or characters of \"._-@:\"");
+  }
+  ByName& rules = edit.of_client() ? clients_ : users_;
+  if (edit.removes()) {
+    if (rules.erase(edit.name()) > 0) return {};
+    return bad_input("'" + edit.name() + "' has no rule: see `steward acl list`");
+  }
+  const auto [entry, is_new] = rules.try_emplace(edit.name());
+  AccessRule& rule = entry->second;
+  if (is_new && !edit.of_client() && edit.name() == kDefaultUser) rule = open_rule();
+  for (const Bytes& word : edit.words()) {
+    if (const Status status = apply_word(rule, word, edit.of_client()); !status) {
+      return bad_input("'" + shown_word(word) + "': " + status.error().message);
+    }
+    if (rule.ByteSizeLong() > kMaxRuleBytes) return bad_input("a rule has at most 8 KiB");
+  }
+  return {};
+}
+
+std::string RuleTable::summary() const {
+  return "rules of clients " + std::to_string(clients_.size()) + ", rules of users " +
+         std::to_string(users_.size());
+}
+
+Permit RuleTable::permit(BytesView client, const Login& login) const {
+  if (login.key_only()) return permit_of_key(client);
+  const BytesView name = login.user().empty() ? kDefaultUser : login.user();
+  const AccessRule* user = rule_in(users_, name);
+  const bool is_valid =
+      user == nullptr ? name == kDefaultUser : allows_login(*user, login.credential());
+  return is_valid ? Permit(rule_in(clients_, client), user) : Permit::of_revoked_login(name);
+}
+
+Permit RuleTable::permit_of_key(BytesView client) const {
+  return {rule_in(clients_, client), nullptr};
+}
+
+RuleSet RuleTable::whole() const {
+  RuleSet all;
+  all.set_version(version_);
+  for (const auto& [rules, list] :
+       {std::pair(&clients_, all.mutable_clients()), std::pair(&users_, all.mutable_users())}) {
+    for (const auto& [name, rule] : *rules) {
+      NamedRule& one = *list->Add();
+      one.set_name(name);
+      *one.mutable_rule() = rule;
+    }
+  }
+  return all;
+}
+
+RuleSet RuleTable::shown_to(BytesView client, bool is_operator) const {
+  RuleSet shown = whole();
+  const AccessRule* own = rule_in(clients_, client);
+  if (own != nullptr) *shown.mutable_own() = *own;
+  if (is_operator) return shown;
+  shown.clear_clients();
+  if (own == nullptr || allows_command(*own, "auth", "fast connection")) return shown;
+  shown.set_hides_users(true);
+  shown.clear_users();
+  if (const AccessRule* rule = rule_in(users_, kDefaultUser)) {
+    NamedRule& user = *shown.add_users();
+    user.set_name(Bytes(kDefaultUser));
+    (*user.mutable_rule() = *rule).clear_passwords();
+  }
+  return shown;
+}
+
+// Otherwise an old snapshot would undo revocations, and free the keys of a new cluster.
+void RuleTable::continue_after_restore(const RuleTable& before) {
+  if (!before.empty()) *this = before;
+  version_ = before.version_ + (empty() ? 0 : 1);
+  has_changed_ = true;
+}
+
+std::optional<Bytes> RuleTable::page() const {
+  return version_ == 0 ? std::nullopt : std::optional(whole().SerializeAsString());
+}
+
+bool RuleTable::load(std::optional<BytesView> page) {
+  RuleSet rules;
+  if (page && (page->size() > 2 * kMaxBytes || !rules.ParseFromString(Bytes(*page)))) return false;
+  *this = RuleTable(rules);
+  return true;
+}
+
+std::string in_words(const RulesOrder& order) {
+  constexpr std::size_t kLongest = 200;
+  std::string text = "acl";
+  for (const RuleEdit& edit : order.edits()) {
+    text += edit.removes() ? " delete" : " set";
+    text += (edit.of_client() ? " client " : " user ") + edit.name();
+    for (const Bytes& word : edit.words()) text += " " + shown_word(word);
+  }
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  return text.size() > kLongest ? text.substr(0, kLongest) + "..." : text;
+}
+
+Bytes key_only_login() {
+  Login login;
+  login.set_key_only(true);
+  return login.SerializeAsString();
+}
+
+}  // namespace steward::kv

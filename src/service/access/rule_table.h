@@ -1,0 +1,65 @@
+// The rules of all client keys and users. It is one page of the replicated state, and a gateway
+// keeps a copy of the part that it may see. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "service/access/permit.h"
+
+namespace steward::kv {
+
+class RuleTable {
+ public:
+  using ByName = std::map<Bytes, AccessRule, std::less<>>;
+
+  static constexpr std::size_t kMaxBytes = 1 << 20;  // of the page
+
+  RuleTable() = default;
+  // The rule that an answer calls `own` becomes that of the client with the empty name.
+  explicit RuleTable(const RuleSet& rules);
+
+  // An order that is refused changes nothing.
+  Status follow(const RulesOrder& order);
+
+  bool empty() const { return clients_.empty() && users_.empty(); }
+  std::uint64_t version() const { return version_; }
+  const ByName& users() const { return users_; }  // "default" is among them only if it was edited.
+  std::string summary() const;
+
+  // `client` is a name.
+  Permit permit(BytesView client, const Login& login) const;
+  Permit permit_of_key(BytesView client) const;
+  RuleSet shown_to(BytesView client, bool is_operator) const;
+
+  // This table is a snapshot's, and the cluster had `before`. The version does not go back.
+  void continue_after_restore(const RuleTable& before);
+
+  // The page is absent until the first change. load() returns false if it is malformed.
+  std::optional<Bytes> page() const;
+  bool load(std::optional<BytesView> page);
+  void mark_changed() { has_changed_ = true; }
+  bool take_change() { return std::exchange(has_changed_, false); }
+
+ private:
+  Status apply(const RuleEdit& edit);
+  RuleSet whole() const;
+
+  ByName clients_;
+  ByName users_;
+  std::uint64_t version_ = 0;
+  bool has_changed_ = false;
+};
+
+// For the log of admin commands. It shows no hash.
+std::string in_words(const RulesOrder& order);
+
+// The value of Request.login for a client that acts for itself.
+Bytes key_only_login();
+
+}  // namespace steward::kv

@@ -1,0 +1,85 @@
+// The servers' side of docs/protocols/messages.md: it registers followers, appends to the log, and
+// answers their reads. Replicated state. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "common/time.h"
+#include "service/access/rule_table.h"
+#include "service/messages/follower_table.h"
+#include "service/messages/keyspace_events.h"
+#include "service/messages/message_log.h"
+
+namespace steward::kv {
+
+class Broker {
+ public:
+  static constexpr PageKey kPages = 1 + FollowerTable::kSlots;
+
+  // The client of a request, and what the request is charged.
+  struct Caller {
+    BytesView client;  // its name
+    const RuleTable& rules;
+    std::uint64_t& work;
+    std::uint64_t& refusals;
+  };
+
+  explicit Broker(const Records& empty) : log_(empty) {}
+
+  Registered enroll(const Registration& registration, const Caller& caller, UnixMs now);
+  LogPage read(const LogRange& range, const Caller& caller) const;
+  // Call it when the rules have changed.
+  void revoke_forbidden(const RuleTable& rules);
+
+  bool has_followers() const { return !followers_.all().empty(); }
+  const TopicIndex& topics() const { return followers_.index(); }
+  std::uint64_t end() const { return log_.end(); }
+  void append(std::span<const Message> messages);
+  void announce(Message::Kind kind);
+  // Sets Message.source in the entries from `first` and before `end`.
+  void set_source(std::uint64_t first, std::uint64_t end, BytesView source);
+
+  KeyspaceEvents events() const { return {head_.keyspace_events()}; }
+  void set_events(KeyspaceEvents events) { head_.set_keyspace_events(events.bits); }
+  std::uint64_t log_bytes() const;
+  Status set_log_bytes(std::uint64_t bytes);
+
+  // Followers lapse in sweeps, for which agreed time has to advance while any is live.
+  std::optional<UnixMs> next_sweep() const;
+  void advance_time(UnixMs now);
+
+  // As in Restorable.
+  Bytes lasting_state() const { return page(); }
+  void continue_after_restore(BytesView lasting);
+
+  // As in StateMachine, with keys below kPages. forget() prepares for loading a whole state.
+  Records& records() { return log_.records(); }
+  PageChanges collect();
+  void mark_all_changed();
+  void forget();
+  bool load(PageKey key, std::optional<BytesView> page);
+
+ private:
+  using Slot = FollowerTable::Slot;
+
+  std::optional<Slot> find(BytesView client, const FollowerName& name) const;
+  Registered open(const Registration& registration, const Caller& caller);
+  Registered revise(Slot slot, const Registration& registration, const Caller& caller,
+                    std::uint64_t position);
+  std::optional<std::string> change(Slot slot, const Subscription& wanted, const Caller& caller,
+                                    std::uint64_t position);
+  Registered answer_again(Slot slot, const Registration& registration, const Caller& caller) const;
+  void renew(Slot slot);
+  void deliver(Slot slot, std::uint64_t position, const Caller& caller, LogPage& page) const;
+  Bytes page() const;
+
+  MessageLog log_;
+  FollowerTable followers_;
+  BrokerPage head_;                       // without the end of the log
+  std::optional<Bytes> saved_page_ = "";  // It is nullopt if the page has to be saved in any case.
+};
+
+}  // namespace steward::kv

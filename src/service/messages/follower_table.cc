@@ -1,0 +1,171 @@
+#include "service/messages/follower_table.h"
+
+#include "common/probe.h"
+
+namespace steward::kv {
+namespace {
+
+std::size_t weight_of(const Topic& topic) { return 64 + topic.ByteSizeLong(); }
+
+std::size_t wild_weight_of(const Topic& topic) {
+  const bool is_empty_pattern = topic.kind() == Topic::PATTERN && topic.name().empty();
+  return wild_part(topic).empty() && !is_empty_pattern ? 0 : 8 + wild_part(topic).size();
+}
+
+}  // namespace
+
+std::optional<FollowerTable::Slot> FollowerTable::find(BytesView client, std::uint64_t id) const {
+  const auto usage = usage_.find(client);
+  if (usage == usage_.end()) return std::nullopt;
+  const auto found = usage->second.followers.lower_bound({id, 0});
+  if (found == usage->second.followers.end() || found->first != id) return std::nullopt;
+  return found->second;
+}
+
+// A watch has one subscription, so the first of each follower is enough.
+bool FollowerTable::has_watched(BytesView client, BytesView prefix, std::uint64_t position,
+                                std::uint64_t& work) const {
+  constexpr std::uint64_t kPricePerFollower = 128;
+  const auto usage = usage_.find(client);
+  if (usage == usage_.end()) return false;
+  for (const auto& [id, slot] : usage->second.followers) {
+    work += kPricePerFollower;
+    if (at(slot).subscriptions.empty()) continue;
+    const Subscription& one = at(slot).subscriptions.begin()->second;
+    if (one.topic().kind() == Topic::PREFIX && prefix.starts_with(one.topic().name()) &&
+        !one.is_revoked() && one.since() <= position) {
+      return true;
+    }
+  }
+  return false;
+}
+
+std::optional<FollowerTable::Slot> FollowerTable::open(const FollowerPage& head) {
+  const Usage& usage = usage_[head.client()];
+  const bool is_full = usage.followers.size() >= kMaxFollowers || entries_.size() >= kSlots / 2;
+  if (is_full && !displace_one(usage)) return std::nullopt;
+  auto slot = static_cast<Slot>(head.name().serial() % kSlots);
+  while (entries_.contains(slot)) slot = (slot + 1) % kSlots;
+  insert(slot, head);
+  return slot;
+}
+
+bool FollowerTable::make_room(Slot live, const Topic& topic) {
+  const Usage& usage = usage_.at(at(live).head.client());
+  while (usage.bytes + weight_of(topic) > kMaxBytes ||
+         usage.wild_bytes + wild_weight_of(topic) > kMaxWildBytes) {
+    if (!displace_one(usage)) return false;
+  }
+  return true;
+}
+
+bool FollowerTable::displace_one(const Usage& usage) {
+  if (usage.lapsed.empty()) return false;
+  remove(usage.lapsed.begin()->second);
+  return true;
+}
+
+void FollowerTable::insert(Slot slot, const FollowerPage& head) {
+  entries_.try_emplace(slot);
+  usage_[head.client()].followers.emplace(head.name().id(), slot);
+  set_head(slot, head);
+}
+
+void FollowerTable::set_head(Slot slot, const FollowerPage& head) {
+  Entry& entry = entries_.at(slot);
+  Usage& usage = usage_.at(head.client());
+  const bool counts_otherwise = entry.head.has_lapsed_at() != head.has_lapsed_at();
+  lapsed_ -= usage.lapsed.erase({entry.head.lapsed_at(), slot});
+  entry.head = head;
+  if (head.has_lapsed_at() && usage.lapsed.emplace(head.lapsed_at(), slot).second) ++lapsed_;
+  changed_.insert(slot);
+  if (!counts_otherwise) return;
+  for (const auto& [id, subscription] : entry.subscriptions) {
+    remove_from_index(slot, subscription);
+    add_to_index(slot, subscription);
+  }
+}
+
+void FollowerTable::put(Slot slot, const Subscription& subscription) {
+  auto& own = entries_.at(slot).subscriptions;
+  if (const auto old = own.extract(subscription.id())) remove_from_index(slot, old.mapped());
+  if (subscription.subscribers() > 0) add_to_index(slot, own[subscription.id()] = subscription);
+  changed_.insert(slot);
+}
+
+void FollowerTable::remove(Slot slot) {
+  const Entry& entry = at(slot);
+  for (const auto& [id, subscription] : entry.subscriptions) remove_from_index(slot, subscription);
+  Usage& usage = usage_.at(entry.head.client());
+  usage.followers.erase({entry.head.name().id(), slot});
+  lapsed_ -= usage.lapsed.erase({entry.head.lapsed_at(), slot});
+  entries_.erase(slot);
+  changed_.insert(slot);
+}
+
+void FollowerTable::remove_lapsed_before(std::uint64_t position) {
+  if (lapsed_ == 0) return;
+  for (const auto& [client, usage] : usage_) {
+    while (!usage.lapsed.empty() && usage.lapsed.begin()->first < position) {
+      probe<"lapsed follower removed">();
+      remove(usage.lapsed.begin()->second);
+    }
+  }
+}
+
+void FollowerTable::add_to_index(Slot slot, const Subscription& subscription) {
+  Entry& entry = entries_.at(slot);
+  Usage& usage = usage_.at(entry.head.client());
+  usage.bytes += weight_of(subscription.topic());
+  usage.wild_bytes += wild_weight_of(subscription.topic());
+  if (subscription.is_revoked()) {
+    entry.revoked.insert(subscription.id());
+  } else {
+    index_.add(subscription.topic(), {slot, subscription.id()},
+               entry.head.has_lapsed_at() ? 0 : subscription.subscribers());
+  }
+}
+
+void FollowerTable::remove_from_index(Slot slot, const Subscription& subscription) {
+  Entry& entry = entries_.at(slot);
+  Usage& usage = usage_.at(entry.head.client());
+  usage.bytes -= weight_of(subscription.topic());
+  usage.wild_bytes -= wild_weight_of(subscription.topic());
+  entry.revoked.erase(subscription.id());
+  index_.remove(subscription.topic(), {slot, subscription.id()});
+}
+
+PageChanges FollowerTable::collect() {
+  PageChanges changes;
+  for (const Slot slot : std::exchange(changed_, {})) {
+    std::optional<Bytes>& encoded = changes[slot];
+    if (!entries_.contains(slot)) continue;
+    FollowerPage page = at(slot).head;
+    for (const auto& [id, one] : at(slot).subscriptions) *page.add_subscriptions() = one;
+    encoded = page.SerializeAsString();
+  }
+  return changes;
+}
+
+bool FollowerTable::load(Slot slot, std::optional<BytesView> page) {
+  if (entries_.contains(slot)) remove(slot);
+  if (page) {
+    FollowerPage head;
+    if (!head.ParseFromString(Bytes(*page))) return false;
+    google::protobuf::RepeatedPtrField<Subscription> subscriptions;
+    subscriptions.Swap(head.mutable_subscriptions());
+    insert(slot, head);
+    for (const Subscription& one : subscriptions) {
+      if (!Topic::Kind_IsValid(one.topic().kind())) return false;
+      put(slot, one);
+    }
+  }
+  changed_.erase(slot);
+  return true;
+}
+
+void FollowerTable::mark_all_changed() {
+  for (const auto& [slot, entry] : entries_) changed_.insert(slot);
+}
+
+}  // namespace steward::kv

@@ -1,0 +1,107 @@
+#include "service/messages/publisher.h"
+
+namespace steward::kv {
+namespace {
+
+// Every other write has paid for the whole value, with the size of its request or with work.
+constexpr std::size_t kLongestAppendedValue = 256;
+
+std::string_view event_of_string_command(std::string_view command) {
+  if (has_word("append setrange incrbyfloat", command)) return command;
+  return command.starts_with("incr") || command.starts_with("decr") ? "incrby" : "set";
+}
+
+}  // namespace
+
+Publisher::Publisher(Keyspace& map, Broker& broker)
+    : map_(map), broker_(broker), events_(broker.events()) {
+  if (broker.has_followers()) map.observe(this);
+}
+
+std::uint64_t Publisher::publish(BytesView channel, BytesView value, std::uint64_t& work) {
+  if (!broker_.topics().wants_channel(channel)) return 0;
+  add(Message::PUBLISHED, channel).set_value(Bytes(value));
+  return broker_.topics().receivers(channel, work);
+}
+
+void Publisher::commit() {
+  broker_.set_events(events_);
+  broker_.append(messages_);
+  messages_.clear();
+}
+
+void Publisher::on_write(Write write, BytesView key, BytesView value) {
+  if (events_.bits == 0 && !broker_.topics().has_prefixes()) return;
+  switch (write) {
+    case Write::kBeforeStore:
+      if (map_.has_expired(key)) on_expired(key);
+      if (events_.has('n') && !map_.length(key)) notify('n', "new", key);
+      return;
+    case Write::kPut:
+    case Write::kAppend:
+      return on_stored(write, key, value);
+    case Write::kErase:
+      return on_erased(key);
+    case Write::kExpire:
+      return on_expired(key);
+    case Write::kSetDeadline:
+      if (!has_word("copy rename renamenx", command_)) notify('g', "expire", key);
+      return;
+    case Write::kDropDeadline:
+      if (has_word("persist getex", command_)) notify('g', "persist", key);
+      return;
+    case Write::kClear:
+      if (broker_.topics().has_prefixes()) add(Message::FLUSHED, {});
+  }
+}
+
+void Publisher::on_stored(Write write, BytesView key, BytesView value) {
+  if (broker_.topics().wants_key(key)) {
+    Message& change = add(Message::PUT, key);
+    if (write == Write::kPut) {
+      change.set_value(Bytes(value));
+    } else if (map_.length(key) <= kLongestAppendedValue) {
+      change.set_value(map_.get(key).value_or(""));
+    }
+  }
+  if (command_.starts_with("rename")) {
+    renamed_to_ = key;  // Redis tells of the old name first.
+  } else if (command_ == "copy") {
+    notify('g', "copy_to", key);
+  } else {
+    notify('$', event_of_string_command(command_), key);
+  }
+}
+
+void Publisher::on_erased(BytesView key) {
+  if (broker_.topics().wants_key(key)) add(Message::DELETED, key);
+  if (!command_.starts_with("rename")) return notify('g', "del", key);
+  notify('g', "rename_from", key);
+  notify('g', "rename_to", renamed_to_);
+}
+
+void Publisher::on_expired(BytesView key) {
+  if (broker_.topics().wants_key(key)) add(Message::DELETED, key);
+  notify('x', "expired", key);
+}
+
+void Publisher::notify(char event_class, std::string_view event, BytesView key) {
+  if (!events_.has(event_class)) return;
+  const auto send = [&](const Bytes& channel, BytesView value) {
+    if (!broker_.topics().wants_channel(channel)) return;
+    Message& message = add(Message::PUBLISHED, channel);
+    message.set_value(Bytes(value));
+    message.set_key(Bytes(key));
+  };
+  if (events_.has('K')) send(Bytes(kKeyspaceChannel).append(key), event);
+  if (events_.has('E')) send(Bytes(kKeyeventChannel).append(event), key);
+}
+
+Message& Publisher::add(Message::Kind kind, BytesView name) {
+  Message& message = messages_.emplace_back();
+  message.set_kind(kind);
+  message.set_name(Bytes(name));
+  return message;
+}
+
+}  // namespace steward::kv

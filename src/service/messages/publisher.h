@@ -1,0 +1,52 @@
+// Collects the messages of one request until it is certain that they will not be undone: what it
+// publishes, and the notifications of its writes. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "service/kv/keyspace.h"
+#include "service/kv/write_observer.h"
+#include "service/messages/broker.h"
+
+namespace steward::kv {
+
+class Publisher final : private WriteObserver {
+ public:
+  // It observes `map` while it lives. Both arguments outlive it.
+  Publisher(Keyspace& map, Broker& broker);
+  ~Publisher() override { map_.observe(nullptr); }
+  Publisher(const Publisher&) = delete;
+  Publisher& operator=(const Publisher&) = delete;
+
+  // The names of events depend on the command. `name` is that of its row.
+  void begin_command(std::string_view name) { command_ = name; }
+  // Returns the number of receivers.
+  std::uint64_t publish(BytesView channel, BytesView value, std::uint64_t& work);
+  void set_events(KeyspaceEvents events) { events_ = events; }
+
+  // A script cannot change the setting, so the number of messages is its savepoint.
+  std::size_t size() const { return messages_.size(); }
+  void roll_back(std::size_t size) { messages_.resize(size); }
+  // Without this call, nothing reaches the broker.
+  void commit();
+
+ private:
+  void on_write(Write write, BytesView key, BytesView value) override;
+  void on_stored(Write write, BytesView key, BytesView value);
+  void on_erased(BytesView key);
+  void on_expired(BytesView key);
+  void notify(char event_class, std::string_view event, BytesView key);
+  Message& add(Message::Kind kind, BytesView name);
+
+  Keyspace& map_;
+  Broker& broker_;
+  KeyspaceEvents events_;
+  std::string_view command_;
+  Bytes renamed_to_;
+  std::vector<Message> messages_;
+};
+
+}  // namespace steward::kv

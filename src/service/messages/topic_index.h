@@ -1,0 +1,63 @@
+// Finds the subscriptions that match a channel or a key. It follows from the followers' pages, and
+// is not stored. Work is counted as in request_runner.h. Not thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "common/bytes.h"
+#include "service/messages/messages.pb.h"
+
+namespace steward::kv {
+
+// The part of a pattern that has to be matched byte by byte. Other topics have none, and neither
+// has a pattern that only ends in a star.
+BytesView wild_part(const Topic& topic);
+
+class TopicIndex {
+ public:
+  using Slot = std::uint32_t;                  // of a follower
+  using Ref = std::pair<Slot, std::uint64_t>;  // with the id of its subscription
+
+  // `counted` is the number of subscribers, or 0 if the follower has lapsed.
+  void add(const Topic& topic, Ref ref, std::uint64_t counted);
+  void remove(const Topic& topic, Ref ref);
+
+  // Whether a subscription may match. These match no patterns, and so are cheap.
+  bool wants_channel(BytesView channel) const;
+  bool wants_key(BytesView key) const;
+  bool has_prefixes() const { return !of(Topic::PREFIX).empty(); }
+
+  // The ids of this follower's subscriptions that match, in the order of delivery.
+  std::vector<std::uint64_t> matches(Slot follower, const Message& message,
+                                     std::uint64_t& work) const;
+
+  std::uint64_t receivers(BytesView channel, std::uint64_t& work) const;  // as PUBLISH replies
+  std::uint64_t subscribers(BytesView channel) const;                     // without patterns
+  std::vector<BytesView> channels(std::uint64_t& work) const;             // that have subscribers
+  std::uint64_t count_patterns(std::uint64_t& work) const;                // likewise
+
+ private:
+  struct Wild {
+    Bytes part;
+    std::uint64_t counted = 0;
+  };
+  // The subscriptions with one literal beginning.
+  struct Node {
+    std::map<Ref, std::uint64_t> plain;
+    std::uint64_t counted = 0;  // the sum over `plain`
+    std::map<Ref, Wild> wild;
+  };
+  using Nodes = std::map<Bytes, Node, std::less<>>;
+
+  const Nodes& of(Topic::Kind kind) const { return nodes_.at(static_cast<std::size_t>(kind)); }
+  Nodes& of(Topic::Kind kind) { return nodes_.at(static_cast<std::size_t>(kind)); }
+
+  std::array<Nodes, Topic::Kind_ARRAYSIZE> nodes_;
+};
+
+}  // namespace steward::kv

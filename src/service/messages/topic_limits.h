@@ -1,0 +1,40 @@
+// What servers and followers have to agree on. All of it is part of Feature::kMessageLog.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string_view>
+
+#include "common/time.h"
+#include "service/messages/messages.pb.h"
+#include "wire/limits.h"
+
+namespace steward::kv {
+
+inline constexpr Duration kRenewalPeriod = 5s;
+inline constexpr int kMaxRegistrationChanges = 1024;
+// A channel has room for the notifications of the longest key.
+inline constexpr std::size_t kMaxChannelBytes = limits::kMaxKeyBytes + 16;
+// Every write may have to be compared with this many beginnings of its key.
+inline constexpr std::size_t kMaxPatternBytes = 256;
+
+inline constexpr std::string_view kChannelTooLong = "ERR channel exceeds 1040 bytes";
+inline constexpr std::string_view kSubscriptionRevoked =
+    "NOPERM the permission for this subscription has been revoked";
+inline constexpr std::string_view kCannotResume =
+    "LOST the message log does not hold the changes from this position: read the state again";
+
+// The error of a topic that no rule could allow.
+inline std::optional<std::string_view> check_topic(const Topic& topic) {
+  if (!Topic::Kind_IsValid(topic.kind()) || topic.login().user().size() > limits::kMaxUserBytes ||
+      topic.login().credential().size() > limits::kMaxUserBytes) {
+    return "ERR malformed request";
+  }
+  if (topic.kind() != Topic::CHANNEL && topic.name().size() > kMaxPatternBytes) {
+    return "ERR pattern or prefix exceeds 256 bytes";
+  }
+  if (topic.name().size() > kMaxChannelBytes) return kChannelTooLong;
+  return std::nullopt;
+}
+
+}  // namespace steward::kv
