@@ -20,7 +20,7 @@ steward_test(state
     backup/snapshot_holder_test.cc backup/snapshot_walk_test.cc snapshots_test.cc
     transfer/state_donor_test.cc transfer/state_fetch_test.cc transfer/state_fetch_trickle_test.cc
     transfer/state_transfer_test.cc transfer/wishes_test.cc execution_progress_test.cc
-    service_runner_test.cc sessions_test.cc state_pages_test.cc state_conversion_test.cc
+    service_runner_test.cc signal_waiters_test.cc sessions_test.cc state_pages_test.cc state_conversion_test.cc
     backlog_records_test.cc transfer/recent_states_test.cc prefetcher_test.cc
     transfer/link_window_test.cc transfer/partial_snapshot_test.cc transfer/sharing_test.cc
   DEPS steward_state steward_service HEADERS wire JOINED)

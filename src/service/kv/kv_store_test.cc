@@ -309,13 +309,16 @@ TEST_P(KvTransactionTest, FitsWholeOrLeavesNothing) {
 TEST(CommandTable, RowsAreConsistent) {
   for (const CommandSpec& spec : commands()) {
     EXPECT_NE(spec.read == nullptr, spec.write == nullptr) << spec.name;
-    // Redis does not count the commands on scripts and WATCH as writes.
-    EXPECT_EQ(spec.flags.starts_with("write") || spec.flags.starts_with("noscript"),
+    // Redis does not count the commands on scripts, WATCH and PUBLISH as writes.
+    const bool is_ordered = spec.flags.starts_with("noscript") && spec.name != "pubsub";
+    EXPECT_EQ(spec.flags.starts_with("write") || is_ordered || spec.name == "publish",
               spec.write != nullptr)
         << spec.name;
     EXPECT_EQ(spec.first_key == 0, spec.key_access.empty()) << spec.name;
     EXPECT_EQ(find_command(spec.name), &spec);
-    EXPECT_FALSE(spec.summary.empty() || spec.group.empty() || spec.complexity.empty());
+    // COMMAND does not show those that stand for another.
+    EXPECT_NE(spec.summary.empty() || spec.group.empty() || spec.complexity.empty(),
+              spec.stands_for.empty());
   }
   EXPECT_EQ(find_command("GeT"), find_command("get"));
   EXPECT_EQ(find_command("hset"), nullptr);

@@ -1,0 +1,175 @@
+#include <set>
+
+#include "crypto/password_hash.h"
+#include "service/kv/command_table.h"
+#include "service/kv/watch.h"
+#include "service/testing/guarded_store_case.h"
+
+namespace steward::kv {
+namespace {
+
+class Permissions : public GuardedStoreTest {
+ protected:
+  Permissions() {
+    run("operator", "MSET secret 1 own:a 1 read:a 1 write:a 1");
+    set_rule(true, "gateway", "+@all ~own:* %R~read:* %W~write:* &own:*");
+  }
+
+  std::string run_as(const Bytes& user, BytesView credential, const std::string& line) {
+    Login login;
+    login.set_user(user);
+    login.set_credential(Bytes(credential));
+    Request request = request_of_lines({line});
+    request.set_login(login.SerializeAsString());
+    return in_brief(send("gateway", request).values(0));
+  }
+};
+
+TEST_F(Permissions, EveryCommandIsRefusedAtEachOfItsKeys) {
+  saved_.save(store_);
+  const SavedState before = saved_;
+  for (const CommandSpec& spec : commands()) {
+    const int words = std::abs(spec.arity) + (spec.last_key < 0 ? spec.key_step : 0);
+    const int last = spec.last_key < 0 ? words - 1 : spec.last_key;
+    for (int key = spec.first_key; key > 0 && key <= last; key += spec.key_step) {
+      std::string line(spec.name);
+      for (int i = 1; i < words; ++i) line += i == key ? " secret" : " own:a";
+      EXPECT_EQ(run("gateway", line), "NOPERM") << line;
+      Response read;
+      read.ParseFromString(
+          store_.query_from("gateway", request_of_lines({line}).SerializeAsString()));
+      EXPECT_EQ(in_brief(read.values(0)), "NOPERM") << line;
+    }
+  }
+  saved_.save(store_);
+  EXPECT_TRUE(saved_ == before);
+  EXPECT_GT(store_.refusals(), 80U);
+}
+
+TEST_F(Permissions, ReadingAndWritingAreGrantedSeparately) {
+  for (const char* line :
+       {"SET read:a 2", "GET write:a", "SET write:a 2 GET", "SET write:a 2 IFEQ 1", "INCR write:a",
+        "DELIFEQ write:a 1", "COPY write:a own:b", "RENAME write:a own:b", "RENAME read:a own:b",
+        "COPY own:a read:b", "GETEX read:a", "FLUSHALL", "FLUSHDB", "NOTIFYEVENTS KEA",
+        "PUBLISH other x"}) {
+    EXPECT_EQ(run("gateway", line), "NOPERM") << line;
+  }
+  EXPECT_EQ(run("gateway", "COPY read:a write:b"), "1");
+  EXPECT_EQ(run("gateway", "RENAME own:a write:c"), "OK");
+  EXPECT_EQ(run("gateway", "SET write:a 2 XX"), "OK");
+  set_rule(true, "gateway", "allchannels");
+  EXPECT_EQ(run("gateway", "PUBLISH __keyspace@0__:secret set"), "NOPERM");
+}
+
+TEST_F(Permissions, TheLastWordAboutACommandDecides) {
+  set_rule(true, "gateway", "-@write +SET -script|flush");
+  EXPECT_EQ(run("gateway", "DEL own:a"), "NOPERM");
+  EXPECT_EQ(run("gateway", "SET own:a 2"), "OK");
+  EXPECT_EQ(run("gateway", "script FLUSH"), "NOPERM");
+  EXPECT_EQ(run("gateway", "SCRIPT EXISTS x"), "0");
+}
+
+TEST_F(Permissions, SearchesFindAllReadableKeysAndNoOthers) {
+  for (int i = 0; i < 300; ++i) {
+    run("operator", "MSET own:" + std::to_string(i) + " 1 other:" + std::to_string(i) + " 1");
+  }
+  EXPECT_EQ(run("gateway", "KEYS [^o]*"), "read:a");
+  std::multiset<Bytes> found;
+  Bytes cursor = "0";
+  do {
+    const Value reply =
+        send("gateway", request_of_lines({"SCAN " + cursor + " COUNT 1"})).values(0);
+    cursor = reply.array().values(0).bulk();
+    for (const Value& key : reply.array().values(1).array().values()) found.insert(key.bulk());
+  } while (cursor != "0");
+  EXPECT_EQ(found.size(), 302U);
+  EXPECT_EQ(*found.begin(), "own:0");
+  EXPECT_EQ(*found.rbegin(), "read:a");
+}
+
+TEST_F(Permissions, ARefusalUndoesItsTransactionOrScript) {
+  Request request = request_of_lines({"SET own:a 2", "GET secret"});
+  request.set_atomic(true);
+  EXPECT_TRUE(send("gateway", request).discarded());
+  EXPECT_EQ(run("gateway", "EVAL redis.call('set','own:a',3)pcall(redis.pcall,'get','secret') 0"),
+            "NOPERM");
+  EXPECT_EQ(run("gateway", "GET own:a"), "1");
+}
+
+TEST_F(Permissions, AGuessedVersionTellsNothingOfAForbiddenKey) {
+  Request request = request_of_lines({"GET own:a"});
+  request.add_watches(Watch{"secret", read_u64(run("operator", "WATCH secret"), 0)}.encode());
+  EXPECT_FALSE(send("operator", request).conflict());
+  EXPECT_TRUE(send("gateway", request).conflict());
+}
+
+TEST_F(Permissions, ALoginLastsAsLongAsItsPasswordAndNeverWidensTheKeysRule) {
+  const Bytes first = *crypto::hash_password("one");
+  const Bytes second = *crypto::hash_password("one");
+  EXPECT_TRUE(crypto::is_password_of(first, "one"));
+  EXPECT_FALSE(crypto::is_password_of(first, "two"));
+  set_rule(false, "ann", "on +get ~* #" + first + " #" + second);
+  restart();
+  EXPECT_EQ(run_as("ann", credential_of(first), "GET own:a"), "1");
+  EXPECT_EQ(run_as("ann", credential_of(first), "GET secret"), "NOPERM");
+  EXPECT_EQ(run_as("ann", credential_of(first), "DEL own:a"), "NOPERM");
+  EXPECT_EQ(run_as("ann", "", "GET own:a"), "NOPERM");
+  EXPECT_EQ(run_as("bob", "", "GET own:a"), "NOPERM");
+  set_rule(false, "ann", "!" + first);
+  EXPECT_EQ(run_as("ann", credential_of(first), "GET own:a"), "NOPERM");
+  EXPECT_EQ(run_as("ann", credential_of(second), "GET own:a"), "1");
+  set_rule(false, "default", "off");
+  EXPECT_EQ(run("gateway", "GET own:a"), "NOAUTH");
+}
+
+TEST_F(Permissions, OnlyAKeyThatMayLogUsersInIsToldOfThem) {
+  set_rule(false, "ann", "on nopass");
+  const auto shown = [this] {
+    Request request;
+    request.set_rules_order("");
+    RuleSet rules;
+    rules.ParseFromString(send("gateway", request).rules());
+    return rules;
+  };
+  EXPECT_EQ(shown().users_size(), 1);
+  EXPECT_EQ(shown().clients_size(), 0);
+  set_rule(true, "gateway", "-auth");
+  EXPECT_EQ(shown().users_size(), 0);
+  EXPECT_EQ(describe_rule(shown().own(), true),
+            "~own:* %R~read:* %W~write:* resetchannels &own:* +@all -auth");
+}
+
+TEST_F(Permissions, ABadOrderChangesNothing) {
+  EXPECT_FALSE(send("gateway", editing_rule(true, "gateway", "allkeys")).has_rules());
+  for (const std::string word : {"~more", "+@none", "on", "%X~a", "(+get)", ">text", "+", "what"}) {
+    EXPECT_FALSE(send("operator", editing_rule(true, "gateway", "~* " + word)).has_rules()) << word;
+  }
+  EXPECT_FALSE(send("operator", editing_rule(false, "ann", "#abc")).has_rules());
+  EXPECT_EQ(run("gateway", "GET secret"), "NOPERM");
+  EXPECT_EQ(store_.signal(wire::Signal::kPermissions), 1U);
+}
+
+TEST_F(Permissions, ARestoreBringsRulesOnlyToAClusterWithoutAny) {
+  saved_.save(store_);
+  set_rule(true, "gateway", "-get");
+  restore(saved_);
+  EXPECT_EQ(run("gateway", "GET own:a"), "NOPERM");
+  store_ = new_store();
+  restore(saved_);
+  EXPECT_EQ(run("gateway", "GET own:a"), "1");
+  EXPECT_EQ(run("gateway", "GET secret"), "NOPERM");
+  EXPECT_GT(store_.signal(wire::Signal::kPermissions), 0U);
+}
+
+TEST_F(Permissions, Version7KnowsNeitherRulesNorMessages) {
+  store_ = new_store(Rules(7));
+  send("operator", allowing_all_scripts());
+  EXPECT_EQ(send("operator", editing_rule(true, "gateway", "reset")).ByteSizeLong(), 0U);
+  EXPECT_EQ(run_as("nobody", "", "SET a 1"), "OK");
+  EXPECT_EQ(run("gateway", "EVAL return_redis.pcall('publish').err 0"),
+            "ERR Steward does not support the command 'publish'");
+  EXPECT_EQ(store_.records_of_state().size(), 5U);
+}
+
+}  // namespace
+}  // namespace steward::kv
