@@ -69,6 +69,18 @@ std::string summarize(const Program& program, const CLI::App& app) {
   return text + "\n";
 }
 
+// The parser quotes the arguments that it does not expect. In a rule, these are passwords.
+std::string without_passwords(std::string text, std::vector<std::string> arguments) {
+  std::ranges::sort(arguments, std::greater());  // One may be the beginning of another.
+  for (const std::string& word : arguments) {
+    if (word.size() < 2 || word.find_first_of("<>") != 0) continue;
+    for (auto at = text.find(word); at != std::string::npos; at = text.find(word, at + 1)) {
+      text.replace(at + 1, word.size() - 1, "...");
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 Option Option::required(bool is) const { return Option(option_->required(is)); }
@@ -193,8 +205,10 @@ int run(const Program& program, int argc, const char* const* argv) {
   } catch (const CLI::ParseError& error) {
     std::ostringstream complaint;
     if (app.exit(error, std::cout, complaint) == 0) return kExitOk;
-    remark("{}", log::for_standard_error(log::Level::kError, complaint.str()));
-    say_exit_reason(error.what());
+    const std::vector<std::string> arguments(argv, argv + argc);
+    const std::string said = without_passwords(complaint.str(), arguments);
+    remark("{}", log::for_standard_error(log::Level::kError, said));
+    say_exit_reason(without_passwords(error.what(), arguments));
     return kExitBadArguments;
   }
   return kExitOk;
