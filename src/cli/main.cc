@@ -36,6 +36,7 @@ std::map<std::string, std::string> labels() {
       {"rules", "Raise the cluster version"},
       {"maxmemory", "Limit the size of the data"},
       {"scripts", "Choose allowed Lua scripts"},
+      {"acl", "Set who may do what"},
       {"backup", "Save the cluster's data"},
       {"restore", "Restore a snapshot"},
       {"verify", "Check a data directory"},
@@ -71,6 +72,7 @@ int main(int argc, char** argv) {
     steward::cli::add_rules(program, exit_code);
     steward::cli::add_maxmemory(program, exit_code);
     steward::cli::add_scripts(program, exit_code);
+    steward::cli::add_acl(program, exit_code);
     program.begin_group("to save and check its data");
     steward::cli::add_backup(program, exit_code);
     steward::cli::add_restore(program, exit_code);

@@ -2,18 +2,19 @@
 
 #include <utility>
 
+#include "service/access/rule_table.h"
 #include "service/audit/provenance.h"
 
 namespace steward::cli {
 
-Result<kv::Response> submit_store_order(const SiteClientOptions& options,
-                                        const kv::Request& request) {
+Result<kv::Response> submit_store_order(const SiteClientOptions& options, kv::Request request) {
   const auto cluster = current_config(options.connection);
   if (!cluster) return cluster.error();
   const auto client = SiteClient::open(options);
   if (!client) return client.error();
   const bool accountability = cluster->accountability.enabled;
   audit::Provenance provenance;
+  request.set_login(kv::key_only_login());
   Bytes payload = request.SerializeAsString();
   if (accountability) payload = provenance.request(std::move(payload), true);
   Result<Bytes> result = (*client)->submit(std::move(payload));

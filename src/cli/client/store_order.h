@@ -8,7 +8,6 @@
 namespace steward::cli {
 
 // A question is ordered too, so that it shows what was set at another site a moment ago.
-Result<kv::Response> submit_store_order(const SiteClientOptions& options,
-                                        const kv::Request& request);
+Result<kv::Response> submit_store_order(const SiteClientOptions& options, kv::Request request);
 
 }  // namespace steward::cli

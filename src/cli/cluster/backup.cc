@@ -11,6 +11,7 @@
 #include <system_error>
 #include <vector>
 
+#include "cli/client/own_rule.h"
 #include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
 #include "cli/cluster/stopped_cluster.h"
@@ -22,6 +23,7 @@
 #include "gateway/resp.h"
 #include "process/exit_code.h"
 #include "process/output.h"
+#include "service/access/rule_table.h"
 #include "service/audit/provenance.h"
 #include "service/kv/kv.pb.h"
 
@@ -58,11 +60,10 @@ class Backup {
 
   // How many keys were written.
   Result<std::uint64_t> copy() {
+    if (Status allowed = check_rule(); !allowed) return allowed.error();
     Bytes cursor = "0";
     do {
-      kv::Request request;
-      add_command(request, {"SCAN", cursor, "COUNT", std::to_string(kKeysAtOnce)});
-      const auto response = ask(request, false);
+      const auto response = scan(cursor);
       if (!response) return response.error();
       const kv::Values& parts = response->values(0).array();
       if (parts.values_size() != 2) return nonsense();
@@ -74,8 +75,31 @@ class Backup {
   }
 
  private:
+  Status check_rule() {
+    const auto own = OwnRule::ask([this](const Bytes& payload) { return source_(payload, false); },
+                                  accountability_);
+    if (!own) return own.error();
+    version_of_rules_ = own->version();
+    return own->check_reads_everything();
+  }
+
+  // The other commands fail if the rule forbids them, but SCAN silently omits keys. Its answer
+  // therefore counts only if no rule has changed between the checks before and after it.
+  Result<kv::Response> scan(const Bytes& cursor) {
+    kv::Request request;
+    add_command(request, {"SCAN", cursor, "COUNT", std::to_string(kKeysAtOnce)});
+    while (true) {
+      const std::uint64_t before = version_of_rules_;
+      auto response = ask(request, false);
+      if (!response) return response;
+      if (Status allowed = check_rule(); !allowed) return allowed.error();
+      if (version_of_rules_ == before) return response;
+    }
+  }
+
   // One value at least. The only error that it may hold is that older rules know no deadlines.
-  Result<kv::Response> ask(const kv::Request& request, bool ordered) {
+  Result<kv::Response> ask(kv::Request request, bool ordered) {
+    request.set_login(kv::key_only_login());
     audit::Provenance provenance;  // what rests on a backup is for people to say
     Bytes payload = request.SerializeAsString();
     if (accountability_) payload = provenance.request(std::move(payload), ordered);
@@ -137,6 +161,7 @@ class Backup {
   const bool accountability_;
   std::FILE* const out_;
   std::uint64_t copied_ = 0;
+  std::uint64_t version_of_rules_ = 0;
 };
 
 struct BackupFlags {
@@ -355,7 +380,8 @@ void add_backup(process::Verb app, int& exit_code) {
       "the backup warns and copies what f+1 servers agree on, which may be stale. For\n"
       "Redis commands it tries the other sites first, and it ends with exit code 2 if the\n"
       "cluster may be taking writes that the copy lacks. Keep a backup only after exit\n"
-      "code 0.");
+      "code 0. If the client's key has a rule (`steward acl`), that must let it read\n"
+      "all keys. Only a snapshot includes the rules.");
   add_site_client_options(verb, flags->client);
   const process::Option never_stale = verb.add_flag("--never-stale", flags->never_stale,
                                                     "Fail if the cluster cannot order updates");

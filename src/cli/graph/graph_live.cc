@@ -15,6 +15,7 @@
 #include "cli/graph/graph_bad.h"
 #include "cli/graph/graph_start.h"
 #include "cli/graph/live_graph.h"
+#include "cli/graph/user_marks.h"
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
@@ -30,6 +31,8 @@ struct GraphLiveFlags {
   LiveOptions live;
   std::vector<std::string> what;
   std::string list;
+  std::string user;
+  std::string from;
   bool suspect = false;
   bool exposed = false;
   std::size_t limit = 50;
@@ -139,9 +142,51 @@ void print_limit_of(const audit::GraphMark& mark, const audit::Overview& now,
              clean(text), now.start());
 }
 
+void print_after_marks(const audit::Overview& now) {
+  print_counts(now);
+  if (!now.no_clean_state().empty()) {
+    fmt::print("the clean state cannot be regenerated: {}\n", presentable(now.no_clean_state()));
+  }
+}
+
+// A key that has used up its names must not keep the user from being marked at the others.
+int run_mark_user(LiveGraph& live, const GraphLiveFlags& flags, bool withdraw) {
+  if (!audit::is_user_name(flags.user)) {
+    return process::report(bad_input("a user's name has up to 64 printable characters"));
+  }
+  const auto own = own_client(flags.live.connection);
+  if (!own) return process::report(own.error());
+  const auto from = live.find_update(flags.from.empty() ? "0" : flags.from);
+  if (!from) return process::report(from.error());
+  auto now = live.overview();
+  if (!now) return process::report(now.error());
+  const std::uint64_t corrupt_before = now->corrupt();
+  const auto orders = withdraw ? orders_to_unmark_user(*now, flags.user)
+                               : orders_to_mark_user((*own)->chain, flags.user, *from);
+  if (orders.empty()) return process::report({ErrorCode::kNotFound, "this user has no mark"});
+  int exit_code = process::kExitOk;
+  for (const audit::Order& order : orders) {
+    const auto answer = live.order(order);
+    if (answer) {
+      *now = answer->overview();
+      continue;
+    }
+    const std::string who = live.client_name((withdraw ? order.withdraw() : order.mark()).client());
+    exit_code = process::report({answer.error().code, who + ": " + answer.error().message});
+    if (answer.error().code != ErrorCode::kBadInput) return exit_code;
+  }
+  if (!withdraw && now->corrupt() == corrupt_before) {
+    process::remark("no further update has become corrupt: check the user's name\n");
+  }
+  print_limit_of(orders.front().mark(), *now, flags.user);
+  print_after_marks(*now);
+  return exit_code;
+}
+
 int run_mark(const GraphLiveFlags& flags, bool withdraw) {
   auto live = LiveGraph::open(flags.live);
   if (!live) return process::report(live.error());
+  if (!flags.user.empty()) return run_mark_user(**live, flags, withdraw);
   const auto listed = flags.list.empty() ? std::vector<std::string>() : read_list(flags.list);
   if (!listed) return process::report(listed.error());
   std::vector<std::string> all = flags.what;
@@ -172,10 +217,7 @@ int run_mark(const GraphLiveFlags& flags, bool withdraw) {
     const Status found = check_user(**live, flags.live.connection, order.mark(), now.told_apart());
     if (!found) exit_code = process::report(found.error());
   }
-  print_counts(now);
-  if (!now.no_clean_state().empty()) {
-    fmt::print("the clean state cannot be regenerated: {}\n", presentable(now.no_clean_state()));
-  }
+  print_after_marks(now);
   return exit_code;
 }
 
@@ -412,6 +454,13 @@ process::Verb add_verb(process::Verb graph, const std::string& name, const std::
   return verb;
 }
 
+process::Option add_user_option(process::Verb verb, std::string& user, const std::string& help) {
+  return verb.add_option("--user", user, help)
+      .not_empty()
+      .excludes(verb.get_option("what"))
+      .excludes(verb.get_option("--list"));
+}
+
 }  // namespace
 
 void add_graph_mark(process::Verb graph, int& exit_code) {
@@ -437,12 +486,20 @@ void add_graph_mark(process::Verb graph, int& exit_code) {
       "reported";
   mark.add_option("what", flags->what, what);
   mark.add_option("--list", flags->list, list).not_empty();
+  const process::Option user =
+      add_user_option(mark, flags->user,
+                      "Mark the updates of this user at every client key that the cluster\n"
+                      "has or has had");
+  mark.add_option("--from", flags->from, "Mark the user only from this N or KEY on")
+      .not_empty()
+      .needs(user);
   mark.callback([flags, &exit_code] { exit_code = run_mark(*flags, false); });
   const auto others = std::make_shared<GraphLiveFlags>();
   const process::Verb unmark =
       add_verb(graph, "unmark", "Withdraw marks, and recompute the labels without them.", others);
   unmark.add_option("what", others->what, what);
   unmark.add_option("--list", others->list, list).not_empty();
+  add_user_option(unmark, others->user, "Withdraw the marks on this user at every client key");
   unmark.callback([others, &exit_code] { exit_code = run_mark(*others, true); });
 }
 

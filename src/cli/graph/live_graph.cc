@@ -11,6 +11,7 @@
 #include "cli/graph/graph_start.h"
 #include "process/cluster_keys.h"
 #include "process/options.h"
+#include "service/access/rule_table.h"
 #include "service/audit/account.h"
 #include "service/kv/kv.pb.h"
 
@@ -103,6 +104,7 @@ Result<audit::Answer> LiveGraph::order(const audit::Order& order) {
 
 Result<std::uint64_t> LiveGraph::writer_of(const std::string& key) {
   kv::Request get;
+  get.set_login(kv::key_only_login());
   kv::Command& command = *get.add_commands();
   command.add_args("GET");
   command.add_args(key);

@@ -6,6 +6,7 @@
 
 #include <memory>
 
+#include "cli/client/own_rule.h"
 #include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
 #include "cli/commands.h"
@@ -64,7 +65,7 @@ class StepSender {
   StepSender(SiteClient& client, Bytes id) : client_(client), id_(std::move(id)) {}
 
   // Asks how far the cluster is. Unless `history` is empty, the cluster must have recorded it.
-  Status begin(const Bytes& history) {
+  Status begin(const Bytes& history, bool accountability) {
     wire::RestoreStep question;
     question.set_history(history);
     if (Status asked = order(question); !asked) return asked;
@@ -73,6 +74,11 @@ class StepSender {
     const bool is_new = !judges_emptiness(progress_) && !is_done() && !has_ended();
     if (!is_restored && !is_new && !progress_.is_empty()) return refusal();
     is_of_older_version_ = !judges_emptiness(progress_);
+    // A read would wait for a restore that is under way.
+    if (!is_of_older_version_ && !is_restored && progress_.phase() != RestoreProgress::UNDER_WAY) {
+      Status allowed = OwnRule::ask_any_service(client_, accountability).check_writes_everything();
+      if (!allowed) return allowed;
+    }
     if (progress_.id() != id_) progress_.Clear();
     if (next() > 0 && !is_done()) process::remark("continuing an interrupted restore\n");
     return {};
@@ -115,7 +121,7 @@ class StepSender {
     if (progress_.replaced_settings() == progress_.restored_settings()) return;
     process::remark(
         "warning: the snapshot's settings have replaced the cluster's. To change them, use "
-        "`steward maxmemory` and `steward scripts`.\n  before: {}\n  now:    {}\n",
+        "`steward maxmemory`, `steward scripts` and `steward acl`.\n  before: {}\n  now:    {}\n",
         presentable(progress_.replaced_settings()), presentable(progress_.restored_settings()));
   }
 
@@ -180,7 +186,9 @@ Status send_snapshot(const Snapshot& snapshot, const Bytes& history, SiteClient&
   state::RestoreSteps steps(snapshot.certificate.digest, Bytes(hash_key.begin(), hash_key.end()),
                             kRestoreStepBytes);
   StepSender sender(client, steps.id());
-  if (Status begun = sender.begin(history); !begun) return begun;
+  if (Status begun = sender.begin(history, snapshot.accountability.enabled); !begun) {
+    return begun;
+  }
   if (!sender.is_done()) {
     Status fits;
     state::SnapshotWalk::Visitor visitor = steps.visitor();
@@ -266,6 +274,8 @@ void add_restore(process::Verb app, int& exit_code) {
       "  1. Stop the clients that write.\n"
       "  2. Run this command with the --cluster and --keys of the target.\n"
       "  3. Check `steward maxmemory` and `steward scripts`, which the snapshot replaces.\n"
+      "     The cluster keeps its rules (`steward acl`), or takes the snapshot's if it has\n"
+      "     none.\n"
       "It checks the snapshot first, and refuses a cluster that holds keys, or whose\n"
       "Accountability Graph records writes. Clients wait, and the data appears all at once\n"
       "at the end. If the command is interrupted, run it again, and it continues. To be\n"

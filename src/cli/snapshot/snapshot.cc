@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "cli/client/own_rule.h"
 #include "cli/snapshot/progress.h"
 #include "cli/snapshot/size_counter.h"
 #include "cli/snapshot/snapshot_files.h"
@@ -28,7 +29,8 @@ constexpr std::array<Sequence, 6> kLeads = {0, 4, 16, 64, 256, 1024};
 Error uncertified(const ClusterConfig& config) {
   return {ErrorCode::kUnavailable,
           fmt::format("too few servers{} certify one state: see `steward status`, and try another "
-                      "--site. Servers of an older release make no snapshots",
+                      "--site. Servers of an older release make no snapshots, and no server makes "
+                      "one for a key whose rule does not let it read everything",
                       needs_several_sites(config) ? " or sites" : "")};
 }
 
@@ -36,6 +38,17 @@ Error uncertified(const ClusterConfig& config) {
 Status order_nothing(SiteClient& client) {
   const auto ordered = client.restore({});
   return ordered ? Status() : ordered.error();
+}
+
+// Servers ignore the requests of a key that may not read everything. `progress` is the answer to an
+// empty restore step. During a restore a read would wait, and the snapshot is refused anyway.
+Status check_may_take_snapshot(SiteClient& client, const ClusterConfig& config,
+                               const Bytes& progress) {
+  wire::RestoreProgress restore;
+  if (restore.ParseFromString(progress) && restore.phase() == wire::RestoreProgress::UNDER_WAY) {
+    return {};
+  }
+  return OwnRule::ask_any_service(client, config.accountability.enabled).check_reads_everything();
 }
 
 // The client has just had an update ordered. The servers must hear of a position before they pass
@@ -158,8 +171,10 @@ class SnapshotCopy {
     backend.on_new_epoch = [&has_epoch_ended](const epochs::Chain&) { has_epoch_ended = true; };
     const auto client = SiteClient::open(backend);
     if (!client) return client.error();
-    Status ordered = order_nothing(**client);
-    if (!ordered && never_stale_) return ordered;
+    const Result<Bytes> ordered = (*client)->restore({});
+    if (!ordered && never_stale_) return ordered.error();
+    Status allowed = ordered ? check_may_take_snapshot(**client, config, *ordered) : Status();
+    if (!allowed) return allowed;
     const auto servers = SnapshotServers::open(own_, site);
     if (!servers) return servers.error();
     const auto certificate = ordered ? certify_recent(config, **client, **servers, has_epoch_ended)

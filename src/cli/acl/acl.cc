@@ -1,0 +1,173 @@
+// `steward acl`: what client keys and users may do (docs/protocols/permissions.md).
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cli/acl/rule_report.h"
+#include "cli/acl/typed_rule.h"
+#include "cli/client/store_order.h"
+#include "cli/commands.h"
+#include "process/exit_code.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr const char* kAclHelp =
+    "Show or change what client keys and users may do.\n"
+    "A client key, such as a gateway's, can have a rule, and so can each user who\n"
+    "logs in at a gateway with AUTH. The servers execute a command only if both rules\n"
+    "allow it. A compromised gateway can claim to be any user, so only the rule of\n"
+    "its key confines it. A key without a rule is not limited, and clients that do\n"
+    "not log in are the user `default`, who at first may do everything. Only an\n"
+    "operator can use this command. `steward acl set --help` has examples.";
+
+constexpr const char* kAclSetHelp =
+    "Create or change the rule of a user or of a client key.\n"
+    "The words are those of Redis' ACL SETUSER, and change the present rule from left\n"
+    "to right. A new rule allows nothing. The change also reaches open connections.\n"
+    "  ~app:*  %R~app:*  %W~app:*  allow these keys, or only to read or write them\n"
+    "  &news:*                     allows these channels\n"
+    "  +get  -script|flush         allow or forbid a command or a subcommand\n"
+    "  +@read  -@dangerous  +@all  do so for a category, which ACL CAT lists\n"
+    "  on  off                     enable or disable a user\n"
+    "  >password  <password        add or remove one of a user's passwords\n"
+    "  nopass                      lets a user log in with any password\n"
+    "  resetkeys  resetchannels  resetpass  reset   clear a part of the rule, or all\n"
+    "Put -- before the words, and quote those with ~ * & | < or >. To confine a\n"
+    "gateway, add a user who only reads, and make all clients log in:\n"
+    "  steward acl set --key gateway-east -- '~app:*' '&app:*' +@all -@dangerous\n"
+    "  steward acl set --user ann --password-file ann.txt -- on '~app:*' +@read\n"
+    "  steward acl set --user default -- off";
+
+constexpr const char* kAclDeleteHelp =
+    "Delete a user, or the rule of a client key.\n"
+    "A deleted user can do nothing more. A key without a rule is no longer limited,\n"
+    "and neither is the user `default`. To lock a key out, use `steward client\n"
+    "disable`.";
+
+struct AclFlags {
+  SiteClientOptions client;
+  std::string user;
+  std::string key;
+  std::string password_file;
+  std::vector<std::string> words;
+  bool json = false;
+};
+
+// Returns the rules after the order.
+Result<kv::RuleSet> submit_rules_order(const AclFlags& flags, const kv::RulesOrder& order) {
+  if (Status allowed = check_operator(flags.client.connection); !allowed) return allowed.error();
+  kv::Request request;
+  request.set_rules_order(order.SerializeAsString());
+  const auto response = submit_store_order(flags.client, request);
+  if (!response) return response.error();
+  if (!response->has_rules()) {
+    return bad_input("permissions need cluster version 8: see `steward rules --raise`");
+  }
+  kv::RuleSet rules;
+  if (!rules.ParseFromString(response->rules())) {
+    return bad_input("the servers' answer makes no sense");
+  }
+  return rules;
+}
+
+Result<kv::RuleEdit> begin_rule_edit(const AclFlags& flags) {
+  kv::RuleEdit edit;
+  edit.set_of_client(!flags.key.empty());
+  edit.set_name(edit.of_client() ? flags.key : flags.user);
+  // An unset variable in place of the name would otherwise send a password to the servers.
+  if (edit.name().empty() || edit.name().find_first_of("<>") == 0) {
+    return bad_input("say whose rule it is, with --user NAME or --key NAME");
+  }
+  return edit;
+}
+
+Status submit_rule_edit(const AclFlags& flags, const kv::RuleEdit& edit) {
+  const auto own = own_client(flags.client.connection);
+  if (!own) return own.error();
+  kv::RulesOrder order;
+  *order.add_edits() = edit;
+  const auto rules = submit_rules_order(flags, order);
+  if (!rules) return rules.error();
+  report_edit(edit, *rules, (*own)->keys());
+  return {};
+}
+
+Status run_acl_list(const AclFlags& flags) {
+  const auto own = own_client(flags.client.connection);
+  if (!own) return own.error();
+  const auto rules = submit_rules_order(flags, {});
+  if (!rules) return rules.error();
+  (flags.json ? report_rules_as_json : report_rules)(*rules, (*own)->keys());
+  return {};
+}
+
+Status run_acl_set(const AclFlags& flags) {
+  auto edit = begin_rule_edit(flags);
+  if (!edit) return edit.error();
+  std::vector<std::string> typed = flags.words;
+  if (!flags.password_file.empty()) {
+    const auto password = read_user_password(flags.password_file);
+    if (!password) return password.error();
+    typed.push_back(">" + *password);
+  }
+  if (typed.empty()) return bad_input("give the words of the rule: see `steward acl set --help`");
+  const auto rules = submit_rules_order(flags, {});
+  if (!rules) return rules.error();
+  const kv::AccessRule* before = find_rule(*rules, edit->of_client(), edit->name());
+  const auto words =
+      words_for_servers(typed, before == nullptr ? kv::AccessRule() : *before, edit->of_client());
+  if (!words) return words.error();
+  edit->mutable_words()->Add(words->begin(), words->end());
+  return submit_rule_edit(flags, *edit);
+}
+
+Status run_acl_delete(const AclFlags& flags) {
+  auto edit = begin_rule_edit(flags);
+  if (!edit) return edit.error();
+  edit->set_removes(true);
+  return submit_rule_edit(flags, *edit);
+}
+
+void add_rule_owner_options(process::Verb verb, AclFlags& flags) {
+  const process::Option user =
+      verb.add_option("--user", flags.user, "Name of the user").not_empty();
+  verb.add_option("--key", flags.key, "Name of the client key, as `steward acl list` shows it")
+      .not_empty()
+      .excludes(user);
+}
+
+}  // namespace
+
+void add_acl(process::Verb app, int& exit_code) {
+  const process::Verb acl = app.add_subcommand("acl", kAclHelp);
+  acl.require_subcommand();
+  const auto add = [&](const char* name, const char* help, Status (*work)(const AclFlags&)) {
+    const auto flags = std::make_shared<AclFlags>();
+    const process::Verb verb = acl.add_subcommand(name, help);
+    add_site_client_options(verb, flags->client);
+    verb.callback([flags, work, &exit_code] {
+      const Status done = work(*flags);
+      exit_code = done ? process::kExitOk : process::report(done.error());
+    });
+    return std::pair(verb, flags);
+  };
+
+  const auto [list, of_list] =
+      add("list", "List the rules of all client keys and users.", run_acl_list);
+  list.add_flag("--json", of_list->json, "Print them as JSON, with the hashes of passwords");
+
+  const auto [set, of_set] = add("set", kAclSetHelp, run_acl_set);
+  add_rule_owner_options(set, *of_set);
+  set.add_option("--password-file", of_set->password_file,
+                 "File whose only line is a password to add after the words. Prefer\n"
+                 "it to >password, which others can see in the list of processes")
+      .not_empty()
+      .excludes(set.get_option("--key"));
+  set.add_option("words", of_set->words, "The changes to the rule");
+
+  const auto [deletion, of_deletion] = add("delete", kAclDeleteHelp, run_acl_delete);
+  add_rule_owner_options(deletion, *of_deletion);
+}
+
+}  // namespace steward::cli
