@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "service/kv/command_table.h"
+#include "service/kv/glob.h"
 #include "service/kv/set_options.h"
 #include "service/messages/keyspace_events.h"
 #include "service/messages/messages.pb.h"
@@ -142,12 +143,16 @@ bool Permit::may_write_everything() const {
 
 std::uint64_t Permit::price_of_check(BytesView name) const {
   constexpr std::uint64_t kPerPattern = 16;
-  std::uint64_t patterns = 0;
+  std::uint64_t price = 0;
+  const auto add = [&](BytesView glob) {
+    price += kPerPattern + (has_inner_star(glob) ? 4 * name.size() : 0);
+  };
   for (const AccessRule* rule : {client_, user_}) {
     if (rule == nullptr) continue;
-    patterns += static_cast<std::uint64_t>(std::max(rule->keys_size(), rule->channels_size()));
+    for (const KeyPattern& pattern : rule->keys()) add(pattern.glob());
+    std::ranges::for_each(rule->channels(), add);
   }
-  return patterns * (kPerPattern + name.size());
+  return price;
 }
 
 std::string error_of(const Refusal& refusal) {

@@ -70,7 +70,7 @@ TEST_F(Permissions, TheLastWordAboutACommandDecides) {
 }
 
 TEST_F(Permissions, SearchesFindAllReadableKeysAndNoOthers) {
-  for (int i = 0; i < 300; ++i) {
+  for (int i = 0; i < 1500; ++i) {
     run("operator", "MSET own:" + std::to_string(i) + " 1 other:" + std::to_string(i) + " 1");
   }
   EXPECT_EQ(run("gateway", "KEYS [^o]*"), "read:a");
@@ -82,9 +82,23 @@ TEST_F(Permissions, SearchesFindAllReadableKeysAndNoOthers) {
     cursor = reply.array().values(0).bulk();
     for (const Value& key : reply.array().values(1).array().values()) found.insert(key.bulk());
   } while (cursor != "0");
-  EXPECT_EQ(found.size(), 302U);
+  EXPECT_EQ(found.size(), 1502U);
   EXPECT_EQ(*found.begin(), "own:0");
   EXPECT_EQ(*found.rbegin(), "read:a");
+}
+
+TEST_F(Permissions, TheCursorsOfASearchDoNotDependOnHiddenNames) {
+  const auto replies_beside = [this](const std::string& prefix) {
+    run("operator", "FLUSHALL");
+    for (int i = 0; i < 5000; ++i) run("operator", "SET " + prefix + std::to_string(i) + " 1");
+    run("operator", "MSET own:a 1 own:b 1 own:c 1");
+    Lines scans;
+    for (int i = 0; i < 40; ++i) {
+      scans.push_back("SCAN " + std::to_string(100 * i) + " MATCH " + Bytes(500, '*'));
+    }
+    return send("gateway", request_of_lines(scans)).SerializeAsString();
+  };
+  EXPECT_EQ(replies_beside("one:"), replies_beside("another:"));
 }
 
 TEST_F(Permissions, ARefusalUndoesItsTransactionOrScript) {
@@ -145,6 +159,8 @@ TEST_F(Permissions, ABadOrderChangesNothing) {
     EXPECT_FALSE(send("operator", editing_rule(true, "gateway", "~* " + word)).has_rules()) << word;
   }
   EXPECT_FALSE(send("operator", editing_rule(false, "ann", "#abc")).has_rules());
+  const std::string costly = "~*1 ~*2 ~*3 ~*4 ~*5 ~*6 ~*7 ~*8 ~*9";
+  EXPECT_FALSE(send("operator", editing_rule(false, "ann", costly)).has_rules());
   EXPECT_EQ(run("gateway", "GET secret"), "NOPERM");
   EXPECT_EQ(store_.signal(wire::Signal::kPermissions), 1U);
 }

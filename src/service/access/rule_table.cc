@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "service/kv/command_table.h"
+#include "service/kv/glob.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -18,6 +19,21 @@ bool is_name_of_rule(BytesView name) {
   constexpr BytesView kAllowed = "abcdefghijklmnopqrstuvwxyz0123456789._-@:";
   return !name.empty() && name.size() <= limits::kMaxUserBytes &&
          lower_case(name).find_first_not_of(kAllowed) == Bytes::npos;
+}
+
+// Plain commands have no budget of work, so the check of each key has to be cheap.
+Status check_size(const AccessRule& rule) {
+  constexpr int kMostPatterns = 64;
+  constexpr int kMostWithInnerStar = 8;
+  if (rule.ByteSizeLong() > kMaxRuleBytes) return bad_input("a rule has at most 8 KiB");
+  if (std::max(rule.keys_size(), rule.channels_size()) > kMostPatterns ||
+      std::ranges::count_if(rule.keys(), has_inner_star, &KeyPattern::glob) > kMostWithInnerStar ||
+      std::ranges::count_if(rule.channels(), has_inner_star) > kMostWithInnerStar) {
+    return bad_input(
+        "a rule has at most 64 patterns of keys and 64 of channels, and 8 of each may have a star "
+        "before their end");
+  }
+  return {};
 }
 
 std::string shown_word(BytesView word) {
@@ -64,7 +80,7 @@ Status RuleTable::apply(const RuleEdit& edit) {
     if (const Status status = apply_word(rule, word, edit.of_client()); !status) {
       return bad_input("'" + shown_word(word) + "': " + status.error().message);
     }
-    if (rule.ByteSizeLong() > kMaxRuleBytes) return bad_input("a rule has at most 8 KiB");
+    if (Status status = check_size(rule); !status) return status;
   }
   return {};
 }

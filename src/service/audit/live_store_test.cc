@@ -73,6 +73,44 @@ TEST_F(GuardedGraph, AScriptIsExecutedAgainUnderItsRuleAndPublishesOnce) {
   EXPECT_EQ(follower_.seen[keys], kv::Lines{"LOST"});
 }
 
+TEST_F(GuardedGraph, AGatewaysFillerDoesNotUndoItsTransactionInTheHistory) {
+  kv::Request request;
+  request.ParseFromString(
+      kv_request({{"exists", ""}, {"EVAL", "redis.call('set','own:a',1)", "0"}}));
+  request.set_atomic(true);
+  request.set_wants_memory(true);
+  apply(eve_.key, Provenance().request(request.SerializeAsString(), true));
+  regenerate_without_junk();
+  EXPECT_EQ(read(ann_, "own:a", VIEW_CLEAN), "1");
+}
+
+TEST_F(GuardedGraph, AScriptThatMayRunOnlyByItsDigestStaysInTheHistory) {
+  set(kv::editing_rule(true, "eve", "-eval"));
+  run(eve_, {"EVALSHA", run(ann_, {"SCRIPT", "LOAD", "redis.call('set','own:a',1)"}), "0"});
+  regenerate_without_junk();
+  EXPECT_EQ(read(ann_, "own:a", VIEW_CLEAN), "1");
+}
+
+TEST_F(GuardedGraph, AnAdoptionRepeatsNoExpiryAndNoWatchResumesAcrossIt) {
+  const auto expired = follower_.subscribe(kv::Topic::CHANNEL, "__keyevent@0__:expired");
+  follower_.run(*service_);
+  kv::TestFollower watch{"watcher"};
+  watch.subscribe(kv::Topic::PREFIX, "");
+  run(ann_, {"NOTIFYEVENTS", "Ex"});
+  run(ann_, {"SET", "job", "1", "PX", "5"});
+  service_->advance_time(2000);
+  service_->remove_expired();
+  regenerate_without_junk();
+  watch.run(*service_);
+  const std::uint64_t position = watch.core.position();
+  ASSERT_FALSE(adopt(regenerated()).has_error());
+  service_->remove_expired();
+  follower_.run(*service_);
+  EXPECT_EQ(follower_.seen[expired].size(), 1U);
+  watch.run(*service_);
+  EXPECT_EQ(watch.core.position(), position);
+}
+
 TEST_F(GuardedGraph, AReceiverDependsOnTheCauseOfItsMessage) {
   follower_.subscribe(kv::Topic::CHANNEL, "a");
   follower_.subscribe(kv::Topic::PREFIX, "own:");

@@ -229,6 +229,7 @@ BytesView KvStore::first_piece(BytesView payload, std::size_t bytes) const {
 bool KvStore::is_kept(const Command& command, int index, const Value& reply) const {
   if (check_call(command, rules_)) return false;
   const CommandSpec& spec = *find_command(command.args(0));
+  if (trace_.permit.check(spec, command)) return false;  // A gateway's filler gets no error.
   if (spec.write != nullptr && spec.name != "unlink" && is_of_newer_rules(spec, command)) {
     return trace_.has_changed.at(static_cast<std::size_t>(index));
   }

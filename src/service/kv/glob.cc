@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstring>
 
 namespace steward::kv {
 namespace {
@@ -44,6 +45,15 @@ bool match_one(std::string_view pattern, std::size_t& at, char c) {
   return pattern[at++] == c;
 }
 
+// The first place from `from` on at which the text has the literal bytes that follow a star.
+std::size_t next_candidate(std::string_view literal, std::string_view text, std::size_t from) {
+  if (literal.empty()) return from;
+  const void* found =
+      memmem(text.data() + from, text.size() - from, literal.data(), literal.size());
+  return found == nullptr ? text.size()
+                          : static_cast<std::size_t>(static_cast<const char*>(found) - text.data());
+}
+
 constexpr std::uint64_t bit_in_word(std::size_t i) { return std::uint64_t{1} << (i % 64); }
 
 }  // namespace
@@ -55,11 +65,13 @@ bool glob_match(std::string_view pattern, std::string_view text) {
   std::size_t t = 0;
   std::size_t after_star = std::string_view::npos;
   std::size_t star_text = 0;
+  std::string_view literal;
   while (t < text.size()) {
     if (p < pattern.size() && pattern[p] == '*') {
       after_star = ++p;
       if (p == pattern.size()) return true;
-      star_text = t;
+      literal = literal_prefix(pattern.substr(p));
+      t = star_text = next_candidate(literal, text, t);
       continue;
     }
     if (p < pattern.size() && match_one(pattern, p, text[t])) {
@@ -68,7 +80,7 @@ bool glob_match(std::string_view pattern, std::string_view text) {
     }
     if (after_star == std::string_view::npos) return false;
     p = after_star;
-    t = ++star_text;
+    t = star_text = next_candidate(literal, text, star_text + 1);
   }
   return pattern.find_first_not_of('*', p) == std::string_view::npos;
 }

@@ -16,6 +16,11 @@ inline std::string_view literal_prefix(std::string_view pattern) {
   return pattern.substr(0, pattern.find_first_of("*?[\\"));
 }
 
+// Without one, the work of matching does not grow with the text.
+inline bool has_inner_star(std::string_view pattern) {
+  return pattern.substr(0, pattern.size() - 1).find('*') != std::string_view::npos;
+}
+
 // As glob_match for many texts, each in |text| x |pattern| / 64 steps: all ways to match go on at
 // once, a bit for each (shift-and). `pattern` outlives it.
 class Glob {

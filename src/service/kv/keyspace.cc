@@ -161,8 +161,8 @@ void Keyspace::set_deadline(BytesView key, std::optional<UnixMs> deadline) {
 // It is no write: the key has been missing since it expired.
 std::uint64_t Keyspace::remove(BytesView expired) {
   const std::uint64_t last_tag = tag(expired);
-  erase_value(expired);
   tell(Write::kExpire, expired);
+  erase_value(expired);
   return last_tag;
 }
 

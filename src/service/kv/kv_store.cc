@@ -19,6 +19,7 @@ constexpr PageKey kScriptsPage = Keyspace::kPages;
 constexpr PageKey kSendersPage = kScriptsPage + 1;
 constexpr PageKey kRulesPage = kSendersPage + 1;
 constexpr PageKey kBrokerPages = kRulesPage + 1;
+constexpr std::uint64_t kPricePerMessage = 1024;  // It is part of Feature::kMessageLog.
 constexpr std::string_view kMalformed = "ERR malformed request";
 // It is part of Feature::kPromptRemoval. One would keep a backlog from growing, and two shrink it.
 constexpr std::size_t kRemovedForEachAdded = 2;
@@ -130,6 +131,7 @@ void KvStore::run_commands(const Author& author, const Request& request, Access 
   cost_ = run_update(map_, request, setting, spent_by(author.client), response, access);
   if (!publisher || response.discarded()) return;
   last_messages_ = {broker_->end(), broker_->end() + publisher->size()};
+  cost_.work += kPricePerMessage * publisher->size();
   publisher->commit();
 }
 
@@ -407,7 +409,7 @@ void KvStore::continue_from(const TraceableService& live) {
   names_ = store.names_;
   refusals_ = store.refusals_;
   broker_ = store.broker_;
-  if (broker_ && broker_->topics().has_prefixes()) broker_->announce(Message::REPLACED);
+  if (rules_.has(Feature::kMessageLog)) broker_->note_adoption(map_.time());
 }
 
 void KvStore::use_records(const Records& empty) {

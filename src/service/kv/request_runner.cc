@@ -169,7 +169,7 @@ class Runner {
     const Call call{command, std::min(in_result, in_reservation), work_, budget_.search, setting_};
     if (problem) {
       set_error(reply, *problem);
-    } else if (const auto refusal = setting_.permit.check(*spec, command)) {
+    } else if (const auto refusal = check_permit(*spec, command)) {
       if (refuse(*refusal, command, reply) && is_whole_) return Outcome::kForbidden;
     } else if (spec->read != nullptr) {
       if (!try_read(*spec, call, reply)) return Outcome::kAwaitsTime;
@@ -185,6 +185,11 @@ class Runner {
       return try_write(*spec, call, reply);
     }
     return reply.ByteSizeLong() <= call.reply_budget ? Outcome::kDone : too_large;
+  }
+
+  // The history holds only commands that have passed, and has EVAL in place of EVALSHA.
+  std::optional<Refusal> check_permit(const CommandSpec& spec, const Command& command) const {
+    return setting_.is_replay ? std::nullopt : setting_.permit.check(spec, command);
   }
 
   // Returns false if the command has a harmless reply instead.

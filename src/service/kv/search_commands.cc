@@ -1,5 +1,6 @@
 // SCAN and KEYS search for the keys that match a pattern.
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
@@ -24,6 +25,14 @@ namespace {
 // One call of SCAN returns no more keys than this many bytes hold, or one bucket.
 constexpr std::size_t kScanBytes = 256 << 10;
 
+// If a rule hides keys, one SCAN pays for so many, and covers the positions that hold half as many
+// on average. Neither its cursor nor its cost then tells where a hidden key lies, and so its hash.
+constexpr std::uint64_t kKeysOfFilteredScan = 2048;
+
+bool hides_some(const AccessRule* rule) {
+  return rule != nullptr && !allows_prefix(*rule, "", {.read = true});
+}
+
 // Matches keys and counts the work, in units of about a nanosecond. Results of updates depend on
 // these prices, so they follow from sizes alone, whatever the matcher makes of them.
 class Search {
@@ -31,6 +40,7 @@ class Search {
   Search(const Keyspace& map, BytesView pattern, const Call& call)
       : map_(map),
         permit_(call.setting.permit),
+        hides_keys_(hides_some(permit_.client_rule()) || hides_some(permit_.user_rule())),
         glob_(pattern),
         per_key_(map.uses_records() && map.size() > kLikelyCached ? kPerKeyOnDisk : kPerKey),
         per_byte_(2 + pattern.size() / 64),
@@ -40,13 +50,10 @@ class Search {
 
   std::uint64_t least_work(std::uint64_t keys) const { return keys * per_key_; }
 
-  // The price of a forbidden key does not depend on its name, which it must not reveal.
-  bool may_see(BytesView key) {
-    if (permit_.is_unlimited()) return true;
-    work_ += permit_.price_of_check({});
-    if (permit_.may_read(key)) return true;
-    work_ += per_key_;
-    return false;
+  bool hides_keys() const { return hides_keys_; }
+  bool may_see(BytesView key) const { return !hides_keys_ || permit_.may_read(key); }
+  void charge_for_checks(std::uint64_t keys, BytesView longest) {
+    if (hides_keys_) work_ += keys * (per_key_ + permit_.price_of_check(longest));
   }
 
   bool finds(BytesView key) {
@@ -64,6 +71,7 @@ class Search {
 
   const Keyspace& map_;
   const Permit& permit_;
+  bool hides_keys_;
   Glob glob_;
   std::uint64_t per_key_;
   std::uint64_t per_byte_;
@@ -126,6 +134,13 @@ std::optional<std::uint64_t> position_of(const Keyspace& map, std::uint64_t curs
   return (cursor - Keyspace::kBuckets) << kCursorShift;
 }
 
+// Returns the cursor at which it ends at the latest, or 0.
+std::uint64_t end_of_filtered_scan(const Keyspace& map, std::uint64_t from) {
+  if (map.size() <= kKeysOfFilteredScan) return 0;
+  const std::uint64_t span = UINT64_MAX / map.size() * (kKeysOfFilteredScan / 2);
+  return span > UINT64_MAX - from ? 0 : cursor_at(from + span);
+}
+
 // Keys never change their position, and those of one cursor are returned together, so a full
 // iteration sees every key that stays.
 void run_scan(const Keyspace& map, const Call& call, Value& reply) {
@@ -143,23 +158,21 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
     return tired || seen >= options.count || bytes >= kScanBytes;
   };
   const auto from = position_of(map, *cursor);
-  std::uint64_t last = from.value_or(0);
-  std::uint64_t goes_on_at = 0;
   Search search(map, options.pattern, call);
+  const std::uint64_t end = from && search.hides_keys() ? end_of_filtered_scan(map, *from) : 0;
+  std::uint64_t last = 0;
+  std::uint64_t visited = 0;
+  std::uint64_t goes_on_at = end;
   const auto visit = [&](RecordKey key) {
-    if (!search.may_see(key.name)) {
-      // A cursor at this key would reveal its hash, so the search ends only between buckets.
-      const std::uint64_t bucket = key.position >> Keyspace::kBucketShift;
-      const bool is_done = enough() || call.work >= kMaxRequestWork;
-      if (is_done && bucket > last >> Keyspace::kBucketShift) goes_on_at = bucket;
-      last = key.position;
-      return goes_on_at == 0;
-    }
-    if (enough() && cursor_at(key.position) != cursor_at(last)) {
+    if (end != 0 && cursor_at(key.position) >= end) return false;
+    const bool is_visible = search.may_see(key.name);
+    const bool is_crowded = search.hides_keys() && ++visited > kKeysOfFilteredScan;
+    if ((is_crowded || (is_visible && enough())) && cursor_at(key.position) != cursor_at(last)) {
       goes_on_at = cursor_at(key.position);
       return false;
     }
     last = key.position;
+    if (!is_visible) return true;
     ++seen;
     if (!search.finds(key.name) || options.type != "string") return true;
     keys.add_values()->set_bulk(Bytes(key.name));
@@ -167,6 +180,8 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
     return true;
   };
   if (from) map.scan(*from, visit);
+  search.charge_for_checks(std::min(map.size(), kKeysOfFilteredScan),
+                           Bytes(limits::kMaxKeyBytes, 0));
   if (!map.uses_records() && enough())
     goes_on_at = ((last >> Keyspace::kBucketShift) + 1) % Keyspace::kBuckets;
   next.set_bulk(std::to_string(goes_on_at));
@@ -187,6 +202,7 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
     if (is_too_long()) return false;
     if (std::exchange(last, key.position) != key.position && bytes > call.reply_budget)
       return false;
+    search.charge_for_checks(1, key.name);
     if (!search.may_see(key.name) || !search.finds(key.name)) return true;
     keys.add_values()->set_bulk(Bytes(key.name));
     bytes += key.name.size();

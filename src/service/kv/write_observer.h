@@ -8,11 +8,11 @@
 namespace steward::kv {
 
 enum class Write : std::uint8_t {
-  kBeforeStore,  // It precedes each of the next two, and is the only one told beforehand.
+  kBeforeStore,  // It precedes each of the next two.
   kPut,
   kAppend,
   kErase,
-  kExpire,  // An expired key is removed.
+  kExpire,  // An expired key is about to be removed.
   kSetDeadline,
   kDropDeadline,
   kClear,

@@ -1,6 +1,7 @@
 #include "service/messages/broker.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -224,6 +225,11 @@ void Broker::announce(Message::Kind kind) {
   append({&message, 1});
 }
 
+void Broker::note_adoption(UnixMs now) {
+  head_.set_adopted_at_ms(now);
+  if (topics().has_prefixes()) announce(Message::REPLACED);
+}
+
 void Broker::set_source(std::uint64_t first, std::uint64_t end, BytesView source) {
   for (std::uint64_t position = first; position < end; ++position)
     log_.set_source(position, source);
@@ -253,15 +259,21 @@ LogPage Broker::read(const LogRange& range, const Caller& caller) const {
 void Broker::deliver(Slot slot, std::uint64_t position, const Caller& caller, LogPage& page) const {
   Message message = log_.at(position);
   caller.work += kPricePerEntry + message.value().size();
+  // A follower may have thousands of subscriptions for one user.
+  std::map<std::pair<bool, BytesView>, bool> readers;
+  const auto may_read_key = [&](const Login& login) {
+    const BytesView user = login.key_only() ? BytesView() : login.user();
+    const auto [known, is_new] = readers.try_emplace({login.key_only(), user});
+    if (!is_new) return known->second;
+    const Permit permit = caller.rules.permit(caller.client, login);
+    caller.work += permit.price_of_check(message.key());
+    return known->second = permit.may_read(message.key());
+  };
   Delivery delivery;
   for (const std::uint64_t id : topics().matches(slot, message, caller.work)) {
     const Subscription& subscription = followers_.at(slot).subscriptions.at(id);
     if (position < subscription.since()) continue;
-    if (message.has_key()) {
-      const Permit permit = caller.rules.permit(caller.client, subscription.topic().login());
-      caller.work += permit.price_of_check(message.key());
-      if (!permit.may_read(message.key())) continue;
-    }
+    if (message.has_key() && !may_read_key(subscription.topic().login())) continue;
     delivery.add_subscriptions(id);
   }
   if (delivery.subscriptions().empty()) return;

@@ -38,7 +38,9 @@ class Broker {
   const TopicIndex& topics() const { return followers_.index(); }
   std::uint64_t end() const { return log_.end(); }
   void append(std::span<const Message> messages);
-  void announce(Message::Kind kind);
+  // A regenerated state has replaced the keys.
+  void note_adoption(UnixMs now);
+  UnixMs adopted_at() const { return head_.adopted_at_ms(); }
   // Sets Message.source in the entries from `first` and before `end`.
   void set_source(std::uint64_t first, std::uint64_t end, BytesView source);
 
@@ -73,6 +75,7 @@ class Broker {
                                     std::uint64_t position);
   Registered answer_again(Slot slot, const Registration& registration, const Caller& caller) const;
   void renew(Slot slot);
+  void announce(Message::Kind kind);
   void deliver(Slot slot, std::uint64_t position, const Caller& caller, LogPage& page) const;
   Bytes page() const;
 

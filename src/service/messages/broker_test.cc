@@ -177,7 +177,7 @@ TEST_F(Messages, ARestoreEndsAllSubscriptions) {
 
 TEST_F(Messages, AQuotaBindsOneKeyAndLapsedFollowersMakeRoom) {
   const auto costly = [](int i) { return Bytes(246, '?') + std::to_string(10 + i); };
-  for (int i = 0; i < 32; ++i) EXPECT_EQ(seen(subscribe(Topic::PATTERN, costly(i))), Lines());
+  for (int i = 0; i < 8; ++i) EXPECT_EQ(seen(subscribe(Topic::PATTERN, costly(i))), Lines());
   EXPECT_EQ(seen(subscribe(Topic::PATTERN, costly(32))), Lines{"ERR"});
   follower_ = {"another"};
   EXPECT_EQ(seen(subscribe(Topic::PATTERN, costly(32))), Lines());

@@ -16,6 +16,9 @@ constexpr std::string_view kFellBehind =
 constexpr std::string_view kStateReplaced =
     "LOST an operator has adopted a regenerated state: read the state again";
 
+// One page causes at most about so many pairs of a message and a subscriber.
+constexpr std::uint64_t kMostReceipts = 1 << 20;
+
 Bytes payload_of(const MessagesRequest& inner) {
   kv::Request request;
   request.set_messages(inner.SerializeAsString());
@@ -127,20 +130,31 @@ void Follower::release_leaving() {
   if (!handles.empty()) notices_.push_back({Notice::Kind::kUnsubscribed, std::move(handles)});
 }
 
+// Those that the servers may know stay until a registration has removed them.
+void Follower::erase_unused_groups() {
+  for (auto& [id, group] : groups_) {
+    std::erase_if(group.joining, [this](Handle handle) { return !by_handle_.contains(handle); });
+  }
+  std::erase_if(groups_, [](const auto& entry) {
+    return entry.second.members.empty() && !entry.second.was_sent;
+  });
+  std::erase_if(by_topic_, [this](const auto& entry) { return !groups_.contains(entry.second); });
+  std::erase_if(changed_, [this](GroupId id) { return !groups_.contains(id); });
+}
+
 // Members that were promised nothing yet are registered again, under another id.
 void Follower::start_anew(std::string_view error) {
   end(members_that(true), error);
   release_leaving();
   registration_.reset();
   resumes_at_.reset();
-  std::erase_if(groups_, [](const auto& entry) { return entry.second.members.empty(); });
-  std::erase_if(by_topic_, [this](const auto& entry) { return !groups_.contains(entry.second); });
-  changed_.clear();
   for (auto& [id, group] : groups_) {
     changed_.insert(id);
+    group.was_sent = false;
     group.joining.clear();
     for (const auto& [handle, since] : group.members) group.joining.push_back(handle);
   }
+  erase_unused_groups();
   for (Channel* channel : {&updates_, &queries_}) *channel = {channel->is_busy, channel->is_busy};
   name_.set_id(name_.id() + 1);
   name_.clear_serial();
@@ -162,7 +176,7 @@ std::vector<Follower::Request> Follower::take_requests() {
     LogRange& range = *inner.mutable_range();
     *range.mutable_follower() = name_;
     range.set_from(position_);
-    range.set_until(known_end_);
+    range.set_until(std::min(known_end_, position_ + 1 + kMostReceipts / (1 + by_handle_.size())));
     requests.push_back({Request::Kind::kQuery, payload_of(inner), sequence_, 0, queries_.pause});
   }
   if (is_open && !std::exchange(awaits_signal_, true)) {
@@ -182,6 +196,7 @@ void Follower::begin_registration() {
     const GroupId id = *changed_.begin();
     changed_.erase(changed_.begin());
     Group& group = groups_.at(id);
+    group.was_sent = true;
     Subscription& change = *registration.add_changes();
     change.set_id(id);
     change.set_subscribers(static_cast<std::uint32_t>(group.members.size()));
@@ -243,6 +258,7 @@ void Follower::on_failed_registration(const Error& error) {
   end(members_that(false), with_code(error));
   release_leaving();
   if (by_handle_.empty()) return start_anew({});
+  erase_unused_groups();
   updates_.back_off();
 }
 
@@ -252,7 +268,8 @@ void Follower::on_page(const Result<MessagesResponse>& response) {
   if (page.is_lost()) return start_anew(kFellBehind);
   for (const GroupId id : page.revoked()) end_group(id, kSubscriptionRevoked);
   for (const Delivery& delivery : page.deliveries()) deliver(delivery);
-  if (page.next() <= position_) return queries_.back_off();
+  // A watch that has ended must not tell a position behind what it has missed.
+  if (by_handle_.empty() || page.next() <= position_) return queries_.back_off();
   position_ = page.next();
   queries_.pause = 0ms;
 }

@@ -76,6 +76,7 @@ class Follower {
     std::map<Handle, std::optional<std::uint64_t>> members = {};  // with their first positions
     std::vector<Handle> joining = {};                             // not yet in a registration
     std::vector<Handle> leaving = {};                             // likewise
+    bool was_sent = false;
   };
   // It is repeated until it has an answer.
   struct Pending {
@@ -102,6 +103,7 @@ class Follower {
   void end_group(GroupId id, std::string_view error);
   std::vector<Handle> members_that(bool are_subscribed) const;
   void release_leaving();
+  void erase_unused_groups();
   void start_anew(std::string_view error);
 
   FollowerName name_;  // with the last revision that was answered

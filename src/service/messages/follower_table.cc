@@ -1,5 +1,7 @@
 #include "service/messages/follower_table.h"
 
+#include <algorithm>
+
 #include "common/probe.h"
 
 namespace steward::kv {
@@ -52,8 +54,13 @@ std::optional<FollowerTable::Slot> FollowerTable::open(const FollowerPage& head)
 
 bool FollowerTable::make_room(Slot live, const Topic& topic) {
   const Usage& usage = usage_.at(at(live).head.client());
-  while (usage.bytes + weight_of(topic) > kMaxBytes ||
-         usage.wild_bytes + wild_weight_of(topic) > kMaxWildBytes) {
+  const auto has_lapsed = [this](Slot slot) { return at(slot).head.has_lapsed_at(); };
+  while (usage.wild_bytes + wild_weight_of(topic) > kMaxWildBytes) {
+    const auto lapsed = std::ranges::find_if(usage.with_wild_parts, has_lapsed);
+    if (lapsed == usage.with_wild_parts.end()) return false;
+    remove(*lapsed);
+  }
+  while (usage.bytes + weight_of(topic) > kMaxBytes) {
     if (!displace_one(usage)) return false;
   }
   return true;
@@ -118,6 +125,8 @@ void FollowerTable::add_to_index(Slot slot, const Subscription& subscription) {
   Usage& usage = usage_.at(entry.head.client());
   usage.bytes += weight_of(subscription.topic());
   usage.wild_bytes += wild_weight_of(subscription.topic());
+  entry.wild_bytes += wild_weight_of(subscription.topic());
+  if (entry.wild_bytes > 0) usage.with_wild_parts.insert(slot);
   if (subscription.is_revoked()) {
     entry.revoked.insert(subscription.id());
   } else {
@@ -131,6 +140,8 @@ void FollowerTable::remove_from_index(Slot slot, const Subscription& subscriptio
   Usage& usage = usage_.at(entry.head.client());
   usage.bytes -= weight_of(subscription.topic());
   usage.wild_bytes -= wild_weight_of(subscription.topic());
+  entry.wild_bytes -= wild_weight_of(subscription.topic());
+  if (entry.wild_bytes == 0) usage.with_wild_parts.erase(slot);
   entry.revoked.erase(subscription.id());
   index_.remove(subscription.topic(), {slot, subscription.id()});
 }

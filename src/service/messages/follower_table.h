@@ -24,12 +24,13 @@ class FollowerTable {
   // These three are for each client key, and are part of Feature::kMessageLog.
   static constexpr std::size_t kMaxFollowers = 1024;
   static constexpr std::size_t kMaxBytes = 4 << 20;      // of topics, with 64 more for each
-  static constexpr std::size_t kMaxWildBytes = 8 << 10;  // of wild parts, with 8 more for each
+  static constexpr std::size_t kMaxWildBytes = 2 << 10;  // of wild parts, with 8 more for each
 
   struct Entry {
     FollowerPage head;  // without its subscriptions
     std::map<std::uint64_t, Subscription> subscriptions;
     std::set<std::uint64_t> revoked;
+    std::size_t wild_bytes = 0;
   };
 
   const std::map<Slot, Entry>& all() const { return entries_; }
@@ -60,6 +61,7 @@ class FollowerTable {
   struct Usage {
     std::set<std::pair<std::uint64_t, Slot>> followers;  // by id
     std::set<std::pair<std::uint64_t, Slot>> lapsed;     // by position
+    std::set<Slot> with_wild_parts;
     std::size_t bytes = 0;
     std::size_t wild_bytes = 0;
   };

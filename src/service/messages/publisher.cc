@@ -81,6 +81,7 @@ void Publisher::on_erased(BytesView key) {
 }
 
 void Publisher::on_expired(BytesView key) {
+  if (map_.deadline(key) < broker_.adopted_at()) return;
   if (broker_.topics().wants_key(key)) add(Message::DELETED, key);
   notify('x', "expired", key);
 }

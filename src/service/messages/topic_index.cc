@@ -59,6 +59,7 @@ BytesView wild_part(const Topic& topic) {
 }
 
 void TopicIndex::add(const Topic& topic, Ref ref, std::uint64_t counted) {
+  if (topic.kind() == Topic::PREFIX) prefixes_.insert(ref);
   Node& node = of(topic.kind())[Bytes(beginning_of(topic))];
   if (is_plain(topic)) {
     node.plain[ref] = counted;
@@ -69,6 +70,7 @@ void TopicIndex::add(const Topic& topic, Ref ref, std::uint64_t counted) {
 }
 
 void TopicIndex::remove(const Topic& topic, Ref ref) {
+  prefixes_.erase(ref);
   Nodes& nodes = of(topic.kind());
   const auto found = nodes.find(beginning_of(topic));
   if (found == nodes.end()) return;
@@ -106,7 +108,8 @@ std::vector<std::uint64_t> TopicIndex::matches(Slot follower, const Message& mes
   } else if (kind == Message::PUT || kind == Message::DELETED) {
     find_beginning(of(Topic::PREFIX), message.name(), work, collect);
   } else if (kind != Message::REVOCATION) {
-    for (const auto& [prefix, node] : of(Topic::PREFIX)) collect(node, {});
+    std::for_each(prefixes_.lower_bound(first), prefixes_.lower_bound(end),
+                  [&](Ref ref) { ids.push_back(ref.second); });
   }
   work += kPricePerTopic * ids.size();
   return ids;
@@ -117,7 +120,7 @@ std::uint64_t TopicIndex::receivers(BytesView channel, std::uint64_t& work) cons
   find_beginning(of(Topic::PATTERN), channel, work, [&](const Node& node, BytesView rest) {
     count += node.counted;
     for (const auto& [ref, wild] : node.wild) {
-      if (matches_wild(wild.part, rest, work)) count += wild.counted;
+      if (wild.counted > 0 && matches_wild(wild.part, rest, work)) count += wild.counted;
     }
     return false;
   });

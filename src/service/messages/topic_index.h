@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -30,7 +31,7 @@ class TopicIndex {
   // Whether a subscription may match. These match no patterns, and so are cheap.
   bool wants_channel(BytesView channel) const;
   bool wants_key(BytesView key) const;
-  bool has_prefixes() const { return !of(Topic::PREFIX).empty(); }
+  bool has_prefixes() const { return !prefixes_.empty(); }
 
   // The ids of this follower's subscriptions that match, in the order of delivery.
   std::vector<std::uint64_t> matches(Slot follower, const Message& message,
@@ -58,6 +59,7 @@ class TopicIndex {
   Nodes& of(Topic::Kind kind) { return nodes_.at(static_cast<std::size_t>(kind)); }
 
   std::array<Nodes, Topic::Kind_ARRAYSIZE> nodes_;
+  std::set<Ref> prefixes_;
 };
 
 }  // namespace steward::kv
