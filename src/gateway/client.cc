@@ -20,6 +20,8 @@ constexpr std::size_t kProgressBytes = 32 << 10;
 // After so long a client gives way, if there is no place for a new one.
 constexpr std::chrono::seconds kSilentFromTheStart(1);
 constexpr std::chrono::seconds kSilentAfterUse(60);
+// A subscriber that was dropped has so long to read the reason.
+constexpr std::chrono::seconds kLongestFarewell(60);
 
 Error stops() { return {ErrorCode::kUnavailable, "the gateway is stopping: nothing was done"}; }
 
@@ -95,6 +97,9 @@ Client::Client(Common& common, tcp::socket socket, const tcp::endpoint& peer)
 
 void Client::start() {
   common_.clients.emplace(number_, shared_from_this());
+  connection_->set_wake([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->wake();
+  });
   if (stream_.has_tls()) limit_handshake();
   note_standing();
   wait_readable();
@@ -131,7 +136,7 @@ void Client::evict(const std::string& reason) {
 bool Client::dispensable(Duration now) const {
   const Session& session = connection_->session();
   const bool used = session.active != session.connected;
-  return wait_ == Wait::kInput &&
+  return wait_ == Wait::kInput && session.subscriptions() == 0 &&
          now - waits_since_ >= (used ? kSilentAfterUse : kSilentFromTheStart);
 }
 
@@ -211,7 +216,9 @@ void Client::refuse_handshake(const std::string& reason) {
 void Client::wait_readable() {
   wait_ = Wait::kInput;
   waits_since_ = common_.now();
+  if (std::exchange(watches_input_, true)) return;
   stream_.wait_input([self = shared_from_this()](const ErrorOf& error) {
+    self->watches_input_ = false;
     if (!self->connection_) return;
     if (error) return self->end();
     switch (self->phase_) {
@@ -221,6 +228,7 @@ void Client::wait_readable() {
         return self->shake_hands();
       case Phase::kServing:
         self->reading_ = true;
+        if (self->wait_ != Wait::kInput) return;  // Its next turn reads.
         self->take_turn(kShortTurn);
         return self->common_.settle();
     }
@@ -241,11 +249,26 @@ void Client::wait_writable() {
 
 void Client::resume() {
   wait_ = Wait::kTurn;
-  common_.turns->add([self = shared_from_this()] {
+  Turns& queue = connection_->subscriber().is_active() ? *common_.deliveries : *common_.turns;
+  queue.add([self = shared_from_this()] {
     if (!self->connection_) return;
     self->take_turn(kLongTurn);
     self->common_.settle();
   });
+}
+
+void Client::wake() {
+  if (!connection_ || phase_ != Phase::kServing) return;
+  if (wait_ == Wait::kInput) stall_ += common_.now() - waits_since_;
+  if (wait_ == Wait::kInput || wait_ == Wait::kWake) resume();
+}
+
+void Client::tick(Duration now) {
+  if (wait_ == Wait::kWake) return resume();
+  if (wait_ == Wait::kOutput && connection_->subscriber().has_ended() &&
+      now - waits_since_ >= kLongestFarewell) {
+    end();
+  }
 }
 
 // It ends with the client waiting for exactly one thing, or ended.
@@ -253,6 +276,8 @@ void Client::take_turn(Budget budget) {
   const auto self = shared_from_this();
   if (wait_ == Wait::kInput || wait_ == Wait::kOutput) stall_ += common_.now() - waits_since_;
   wait_ = Wait::kTurn;
+  // A subscriber whose messages never pause would not come to wait for input.
+  reading_ |= !watches_input_ && !connection_->subscriber().outbox().empty();
   if (write(budget) && read(budget)) work(budget);
   if (!connection_) return;
   note_standing();
@@ -298,6 +323,9 @@ bool Client::read(Budget& budget) {
 // costs it nothing more.
 void Client::work(Budget& budget) {
   if (const auto is_kept = common_.backend.keeps_graph()) common_.shared.accountability = *is_kept;
+  while (connection_->push()) {
+    if (!write(budget)) return;
+  }
   auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
   if (request && !common_.stopping) {
     wait_ = Wait::kAnswer;
@@ -307,7 +335,9 @@ void Client::work(Budget& budget) {
   if (request) connection_->complete(stops());
   if (!write(budget)) return;
   if (connection_->has_backlog()) return resume();
-  if (common_.stopping) {
+  if (connection_->is_held()) {
+    wait_ = Wait::kWake;
+  } else if (common_.stopping) {
     wait_ = Wait::kInput;  // which is not taken any more
   } else if (connection_->closing() || finished_) {
     end();
@@ -395,6 +425,7 @@ void Client::note_holding() {
 }
 
 void Client::stop() {
+  if (connection_->subscriber().is_active()) connection_->subscriber().end({});
   if (!request_) return;
   common_.scheduler.forget(number_);
   answered(stops());

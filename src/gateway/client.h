@@ -29,6 +29,7 @@ struct Common : std::enable_shared_from_this<Common> {
         backend(service),
         handshakes(std::make_shared<Turns>(io)),
         turns(std::make_shared<Turns>(io)),
+        deliveries(std::make_shared<Turns>(io)),
         pause(io) {}
 
   Duration now() const;
@@ -51,7 +52,8 @@ struct Common : std::enable_shared_from_this<Common> {
   std::size_t max_handshakes = 0;
   std::uint64_t next_number = 0;
   std::shared_ptr<Turns> handshakes;
-  std::shared_ptr<Turns> turns;  // of those who have more to do than fits into a short one
+  std::shared_ptr<Turns> turns;       // of those who have more to do than fits into a short one
+  std::shared_ptr<Turns> deliveries;  // Subscribers queue apart, so that nobody waits behind them.
   Buffers buffers;
   Scheduler scheduler;
   std::shared_ptr<Packer> packer = std::make_shared<Packer>(context, backend, seen);
@@ -79,6 +81,11 @@ class Client : public std::enable_shared_from_this<Client> {
 
   // Goes on when its turn has come, after it has waited for room in the buffers.
   void resume();
+  // Gives it a turn, unless it will have one anyway.
+  void wake();
+  void on_new_rules() { connection_->on_new_rules(); }
+  // Call it every second. It may end the client.
+  void tick(Duration now);
   // The request that has waited for the scheduler, and the end of it.
   Connection::Request take_request() { return *std::exchange(request_, std::nullopt); }
   void answered(const Result<Bytes>& result);
@@ -93,7 +100,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
  private:
   enum class Phase { kGreeting, kHandshake, kServing };
-  enum class Wait { kInput, kRoom, kTurn, kAnswer, kOutput };
+  enum class Wait { kInput, kRoom, kTurn, kAnswer, kOutput, kWake };
   // What is left of a turn.
   struct Budget {
     std::size_t input;   // bytes
@@ -137,6 +144,7 @@ class Client : public std::enable_shared_from_this<Client> {
   Duration stall_{};       // how long the client was waited for, since it last moved much
   std::size_t moved_ = 0;  // bytes since then
   std::optional<Connection::Request> request_;  // that has yet to leave
+  bool watches_input_ = false;                  // That wait goes on while messages are written.
   bool reading_ = false;      // until the socket is empty, so that a pipeline travels as one
   std::size_t gathered_ = 0;  // bytes meanwhile
   bool finished_ = false;     // the client sends no more

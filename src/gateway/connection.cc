@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "common/wall_clock.h"
+#include "gateway/config_commands.h"
 #include "gateway/describe.h"
 #include "gateway/local_commands.h"
+#include "gateway/logins.h"
 #include "gateway/replies.h"
 #include "gateway/round_limits.h"
 #include "service/kv/command_table.h"
@@ -21,7 +23,6 @@ constexpr std::size_t kMaxStrangerReadyBytes = 4 << 10;
 constexpr std::string_view kTransactionTooLarge = "ERR transaction exceeds 2031616 bytes";
 constexpr std::string_view kDiscarded = "EXECABORT Transaction discarded because of: ";
 constexpr std::string_view kRepliesTooLarge = "its replies exceed 8 MiB, send a shorter one";
-constexpr std::size_t kAuthorBytes = limits::kMaxUserBytes + 1;  // a longer name is still too long
 constexpr std::size_t kReplyBytesPerWork = 32;
 constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
 
@@ -30,8 +31,9 @@ bool needs_update(const kv::CommandSpec& spec) { return spec.write != nullptr; }
 // What Redis takes for HTTP, too.
 bool is_http(std::string_view name) { return name == "post" || name == "host:"; }
 
-bool allowed_to_strangers(const LocalCommand* command) {
-  return command != nullptr && command->spec.flags.find("no_auth") != std::string_view::npos;
+std::string error_of_discarded(const std::string& cause) {
+  const bool is_refusal = cause.starts_with("NOPERM ") || cause.starts_with("NOAUTH ");
+  return is_refusal ? cause : std::string(kDiscarded) + cause;
 }
 
 bool writes(const kv::Request& request) {
@@ -44,7 +46,7 @@ bool writes(const kv::Request& request) {
 Connection::Connection(Shared& shared, std::string address, std::string local_address)
     : shared_(shared) {
   session_.id = shared_.next_id++;
-  session_.authenticated = shared_.passwords() == nullptr;
+  log_out(shared_, session_);
   session_.address = std::move(address);
   session_.local_address = std::move(local_address);
   session_.connected = session_.active = Clock::now();
@@ -55,46 +57,41 @@ Connection::Connection(Shared& shared, std::string address, std::string local_ad
 Connection::~Connection() { shared_.sessions.erase(session_.id); }
 
 bool Connection::wants_input() const {
-  if (waiting_ || closing_ || !parser_.error().empty()) return false;
-  return session_.authenticated ? backlog_cost_ < kMaxRequestCost : !has_backlog();
+  if (waiting_ || closing_ || is_broken() || is_held()) return false;
+  return session_.authenticated ? backlog_.cost() < kMaxRequestCost : !has_backlog();
 }
 
 void Connection::receive(BytesView bytes) {
   if (closing_) return;
   session_.active = Clock::now();
-  if (unparsed_.empty()) parse(bytes);
-  unparsed_ += bytes;
-}
-
-// Takes requests off the front. Of a stranger only one at a time: what may follow depends on the
-// answer.
-void Connection::parse(BytesView& bytes) {
-  while (session_.authenticated || backlog_.empty()) {
-    parser_.set_stranger(!session_.authenticated);
-    auto parsed = parser_.next(bytes);
-    if (!parsed) {
-      bytes = {};  // nothing follows an error
-      return;
-    }
-    parsed->cost = std::min(parsed->cost, kMaxRequestCost);  // the rest was dropped
-    backlog_cost_ += parsed->cost;
-    backlog_.push_back(*std::move(parsed));
-  }
-}
-
-void Connection::parse_rest() {
-  if (!backlog_.empty() || unparsed_.empty()) return;
-  const Bytes received = std::exchange(unparsed_, {});
-  BytesView rest = received;
-  parse(rest);
-  unparsed_ = rest;
+  backlog_.receive(bytes, session_.authenticated);
 }
 
 void Connection::stop_input() {
   closing_ = true;
   backlog_.clear();
-  backlog_cost_ = 0;
-  unparsed_ = {};
+  if (!subscriber_.has_ended()) subscriber_.reset();
+}
+
+// Redis closes the connections of a deleted user too, upon which their pools log in again.
+void Connection::on_new_rules() {
+  const bool was_authenticated = session_.authenticated;
+  const bool is_void = shared_.permissions.permit(session_.login).check_login().has_value();
+  if (is_void && (session_.login.ByteSizeLong() > 0 || subscriber_.is_active())) {
+    subscriber_.end("NOPERM this user or its password has been revoked: connect and log in again");
+  } else if (is_void || !was_authenticated) {
+    log_out(shared_, session_);
+  }
+  if (is_held_ || was_authenticated != session_.authenticated) session_.wake();
+}
+
+// Between two rounds, the output ends with a whole reply.
+bool Connection::push() {
+  if (subscriber_.outbox().empty() || !slots_.empty()) return false;
+  const auto note = [this](const audit::Response& source) {
+    reader_.note(source, std::string(author_of(shared_, session_)));
+  };
+  return subscriber_.outbox().write(session_.protocol, has_input(), note, output_);
 }
 
 void Connection::note_foreign(const Foreign& foreign) {
@@ -104,26 +101,30 @@ void Connection::note_foreign(const Foreign& foreign) {
 
 // What came before is answered already.
 void Connection::end_broken_input() {
-  const Foreign* foreign = parser_.foreign();
+  is_held_ = subscriber_.owes_replies();
+  if (is_held_) return;
+  const Foreign* foreign = backlog_.parser().foreign();
   if (foreign != nullptr) note_foreign(*foreign);
-  const std::string_view answer = foreign == nullptr ? parser_.error() : foreign->answer;
+  const std::string_view answer = foreign == nullptr ? backlog_.parser().error() : foreign->answer;
   if (!answer.empty()) reply_error(answer);
   fill_all({});
-  closing_ = true;
+  stop_input();
 }
 
 std::size_t Connection::held_input() const {
   const std::size_t commands =
       backlog_.size() + session_.queued.size() + to_run_.size() + slots_.size();
-  return 2 * (backlog_cost_ + queued_cost_ + to_run_cost_ + round_cost_ +
+  return 2 * (backlog_.cost() + queued_cost_ + to_run_cost_ + round_cost_ +
               session_.watched.bytes()) +
-         commands * kCommandOverhead + round_arguments_ * sizeof(Bytes) + parser_.held() +
-         unparsed_.size() + session_.name.size() + session_.library_name.size() +
-         session_.library_version.size();
+         commands * kCommandOverhead + round_arguments_ * sizeof(Bytes) +
+         backlog_.unparsed_bytes() + subscriber_.batch_bytes() + session_.name.size() +
+         session_.library_name.size() + session_.library_version.size();
 }
 
 std::optional<Connection::Request> Connection::advance(Turn turn) {
   if (waiting_) return std::nullopt;
+  is_held_ = false;
+  if (subscriber_.has_ended()) stop_input();
   if (timing_.has_given_up()) return fill_all("TRYAGAIN " + timing_.why("gateway")), std::nullopt;
   if (pieces_) return ask_next_piece();
   const bool whole = gather(turn.work);
@@ -131,26 +132,20 @@ std::optional<Connection::Request> Connection::advance(Turn turn) {
   if (whole && asks) return make_request(turn.values);
   if (asks || !to_run_.empty()) return std::nullopt;
   fill_all({});
-  if (backlog_.empty() && !parser_.error().empty() && !closing_) end_broken_input();
+  if (backlog_.empty() && is_broken()) end_broken_input();
   return std::nullopt;
 }
 
 // Puts the round together. False: the turn was over first.
 bool Connection::gather(std::size_t work) {
-  const std::size_t ready_before = ready_bytes_;
+  const std::size_t ready_before = slots_.ready_bytes();
   for (std::size_t done = 0;;) {
-    parse_rest();
-    if (to_run_.empty() && (backlog_.empty() || !fits_round(backlog_.front()))) return true;
-    if (done + (ready_bytes_ - ready_before) / kReplyBytesPerWork >= work) return false;
-    done += 1 + (to_run_.empty() ? backlog_.front() : to_run_.back()).cost / 256;
-    if (!to_run_.empty()) {
-      run_queued();
-      continue;
-    }
-    ParsedCommand parsed = std::move(backlog_.front());
-    backlog_.pop_front();
-    backlog_cost_ -= parsed.cost;
-    take(std::move(parsed));
+    const ParsedCommand* next =
+        to_run_.empty() ? backlog_.peek(session_.authenticated) : &to_run_.back();
+    if (next == nullptr || (to_run_.empty() && !fits_round(*next))) return true;
+    if (done + (slots_.ready_bytes() - ready_before) / kReplyBytesPerWork >= work) return false;
+    done += 1 + next->cost / 256;
+    to_run_.empty() ? take(backlog_.take()) : run_queued();
   }
 }
 
@@ -196,6 +191,7 @@ Connection::Request Connection::ask_next_piece() {
   is_tracked_ = tracks();
   kv::Request scan;
   scan.set_can_track(!is_tracked_);
+  scan.set_login(request_.login());
   *scan.add_commands() = pieces_->next_command();
   scan.set_reserved_bytes(limits::kMaxResultBytes);
   timing_.stamp(scan, 1, shared_.clock, wall_clock());
@@ -213,7 +209,7 @@ void Connection::wrap(Request& out) {
 }
 
 bool Connection::fits_round(const ParsedCommand& next) const {
-  if (round_closed_) return false;
+  if (round_closed_ || is_held_) return false;
   if (slots_.empty()) return true;
   if (session_.in_transaction || tracks() || !session_.watched.empty()) {
     const std::string name = kv::lower_case(next.command.args(0).substr(0, 64));
@@ -223,11 +219,10 @@ bool Connection::fits_round(const ParsedCommand& next) const {
   }
   return request_.commands_size() < kv::kMaxRequestCommands &&
          round_cost_ + next.cost <= kMaxRequestCost &&
-         ready_bytes_ < (session_.authenticated ? kMaxReadyBytes : kMaxStrangerReadyBytes);
+         slots_.ready_bytes() < (session_.authenticated ? kMaxReadyBytes : kMaxStrangerReadyBytes);
 }
 
 void Connection::take(ParsedCommand parsed) {
-  ++shared_.commands_processed;
   const std::string name = kv::lower_case(parsed.command.args(0).substr(0, 64));
   if (is_http(name)) {
     note_foreign(kHttp);
@@ -235,13 +230,42 @@ void Connection::take(ParsedCommand parsed) {
   }
   auto problem = check_command(parsed.command);
   if (!problem && !parsed.refusal.empty()) problem = std::string(parsed.refusal);
-  const LocalCommand* local =
-      problem || kv::find_command(name) != nullptr ? nullptr : find_local(parsed.command);
-  if (!problem && !session_.authenticated && !allowed_to_strangers(local)) {
+  const kv::CommandSpec* spec = problem ? nullptr : kv::find_command(name);
+  const bool is_local = !problem && spec == nullptr;
+  if (is_local) spec = &find_local(parsed.command)->spec;
+  if (!problem && !session_.authenticated && !needs_no_login(*spec)) {
     problem = "NOAUTH Authentication required.";
   }
+  if (must_wait(is_local && !problem ? spec : nullptr, parsed.command)) {
+    return backlog_.put_back(std::move(parsed));
+  }
+  ++shared_.commands_processed;
   if (problem) return reject(name, *problem);
-  session_.last_command = local == nullptr ? name : std::string(local->spec.name);
+  session_.last_command = spec->name;
+  if (is_local || session_.in_transaction || session_.only_listens()) {
+    problem = guard_.check(*spec, parsed.command);
+    if (const auto verb = SubscriptionVerb::of(spec->name); verb && !session_.in_transaction) {
+      return subscriber_.take(*verb, parsed.command, std::move(problem));
+    }
+  }
+  problem ? reject(name, *problem) : dispatch(name, std::move(parsed));
+}
+
+// `local` is null unless the command is a valid local one. Commands on subscriptions are answered
+// outside the rounds, so the two kinds wait for each other.
+bool Connection::must_wait(const kv::CommandSpec* local, const kv::Command& command) {
+  const auto verb = local == nullptr ? std::nullopt : SubscriptionVerb::of(local->name);
+  if (!verb || session_.in_transaction) {
+    is_held_ =
+        subscriber_.owes_replies() || (local != nullptr && guard_.must_wait(*local, command));
+    return is_held_;
+  }
+  round_closed_ = !slots_.empty();
+  is_held_ = !subscriber_.can_take(*verb, command);
+  return round_closed_ || is_held_;
+}
+
+void Connection::dispatch(std::string_view name, ParsedCommand parsed) {
   // This holds without a graph too, because one may start before the round is executed.
   round_closed_ |= !request_.commands().empty() && may_change_user(name, parsed.command);
   if (take_control(name)) return;
@@ -287,11 +311,12 @@ bool Connection::take_control(std::string_view name) {
     }
   } else if (name == "reset") {
     end_transaction();
-    session_.authenticated = shared_.passwords() == nullptr;
+    log_out(shared_, session_);
     session_.protocol = Protocol::kResp2;
     session_.name.clear();
     session_.view = audit::VIEW_LIVE;
     reader_.reset();
+    subscriber_.reset();
     reply_simple("RESET");
   } else if (name == "quit") {
     reply_simple("OK");
@@ -313,6 +338,7 @@ void Connection::end_transaction() {
 void Connection::exec() {
   if (!session_.in_transaction) return reply_error("ERR EXEC without MULTI");
   const bool failed = session_.transaction_failed;
+  const auto refusal = failed ? std::nullopt : guard_.check_queued();
   const std::size_t cost = queued_cost_;
   std::vector<ParsedCommand> queued = std::move(session_.queued);
   const WatchedKeys watched = std::move(session_.watched);
@@ -320,14 +346,15 @@ void Connection::exec() {
   if (failed) {
     return reply_error("EXECABORT Transaction discarded because of previous errors.");
   }
-  if (watched.has_failed()) return ready(Bytes(aborted_transaction(session_.protocol)));
+  if (refusal) return reply_error(error_of_discarded(*refusal));
+  if (watched.has_failed()) return slots_.add_ready(Bytes(aborted_transaction(session_.protocol)));
   round_closed_ = true;
   request_.set_atomic(true);
   watched.add_to(request_);
   if (!watched.empty()) ask_nothing({.kind = Slot::Kind::kCheck, .ordered = true});
   Bytes header;
   write_array_header(queued.size(), header);
-  ready(std::move(header));
+  slots_.add_ready(std::move(header));
   to_run_ = std::move(queued);
   to_run_cost_ = cost;
   std::reverse(to_run_.begin(), to_run_.end());
@@ -339,7 +366,7 @@ void Connection::run_queued() {
   to_run_.pop_back();
   to_run_cost_ -= parsed.cost;
   if (to_run_.empty()) to_run_.shrink_to_fit();
-  if (ready_bytes_ > limits::kMaxResultBytes && find_local(parsed.command) != nullptr) {
+  if (slots_.ready_bytes() > limits::kMaxResultBytes && find_local(parsed.command) != nullptr) {
     to_run_ = std::vector<ParsedCommand>();
     to_run_cost_ = 0;
     return fill_all(std::string(kDiscarded) + std::string(kRepliesTooLarge));
@@ -376,16 +403,30 @@ void Connection::run(kv::Command command) {
     slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);
     return ask_service(std::move(command), std::move(slot), needs_update(*spec));
   }
+  run_local(command);
+}
+
+void Connection::run_local(const kv::Command& command) {
   const LocalCommand& local = *find_local(command);
-  if (local.handler == nullptr) return run_info(command);
+  const std::string_view name = local.spec.name;
+  if (name == "info") return run_info(command);
+  if (name == "acl|log") return slots_.add_ready(shared_.acl_log.run(command, session_.protocol));
+  if (name == "config|set") {
+    if (auto passed_on = as_service_command(command)) return run(*std::move(passed_on));
+  }
   kv::Value value;
   local.handler(shared_, session_, command, value);
-  if (local.spec.name != "config|get" || maxmemory_in(value) == nullptr) return reply(value);
+  const auto has = [&value](std::string_view setting) {
+    return setting_in(value, setting) != nullptr;
+  };
+  if (name != "config|get" || (!has(kMemoryParameter) && !has(kEventsParameter)))
+    return reply(value);
   ask_memory({.kind = Slot::Kind::kConfig, .text = value.SerializeAsString()});
 }
 
 void Connection::run_info(const kv::Command& command) {
   InfoText info = describe_gateway(shared_, command);
+  info.wants_keyspace = info.wants_keyspace && guard_.may_count_keys();
   if (!info.wants_keyspace && !info.wants_memory) {
     kv::Value value;
     value.mutable_verbatim()->set_text(std::move(info.text));
@@ -415,16 +456,18 @@ void Connection::ask_nothing(Slot slot) {
 void Connection::ask_service(kv::Command command, Slot slot, bool is_write) {
   for (const Bytes& argument : command.args()) round_cost_ += argument.size() + 8;
   round_arguments_ += static_cast<std::size_t>(command.args_size());
-  ready_bytes_ += slot.text.size();
   slot.protocol = session_.protocol;
+  if (request_.commands().empty() && session_.login.ByteSizeLong() > 0) {
+    request_.set_login(session_.login.SerializeAsString());
+  }
   note_author(is_write);
   *request_.add_commands() = std::move(command);
-  slots_.push_back(std::move(slot));
+  slots_.add(std::move(slot));
 }
 
 // Only within a transaction can the name change.
 void Connection::note_author(bool is_write) {
-  const std::string_view name = std::string_view(session_.name).substr(0, kAuthorBytes);
+  const std::string_view name = author_of(shared_, session_);
   const bool is_first_write = !has_write_ && is_write;
   has_write_ |= is_write;
   if (request_.commands().empty()) author_ = name;
@@ -435,30 +478,7 @@ void Connection::note_author(bool is_write) {
 void Connection::reply(const kv::Value& value) {
   Bytes text;
   write_value(value, session_.protocol, text);
-  ready(std::move(text));
-}
-
-void Connection::reply_error(std::string_view message) {
-  kv::Value value;
-  kv::set_error(value, message);
-  reply(value);
-}
-
-void Connection::reply_simple(std::string_view text) {
-  kv::Value value;
-  value.set_simple(std::string(text));
-  reply(value);
-}
-
-void Connection::ready(Bytes text) {
-  ready_bytes_ += text.size();
-  if (!slots_.empty() && slots_.back().kind == Slot::Kind::kReady) {
-    slots_.back().text += text;
-    return;
-  }
-  Slot slot;
-  slot.text = std::move(text);
-  slots_.push_back(std::move(slot));
+  slots_.add_ready(std::move(text));
 }
 
 void Connection::complete(const Result<Bytes>& result) {
@@ -477,6 +497,7 @@ void Connection::fill(const Bytes& result) {
   google::protobuf::Arena arena;
   auto& response = *google::protobuf::Arena::CreateMessage<kv::Response>(&arena);
   const bool parsed = response.ParseFromString(result);
+  shared_.acl_log.add_all(request_, response, session_);
   if (parsed && response.conflict()) {
     output_ += aborted_transaction(session_.protocol);
     return finish_round();
@@ -500,10 +521,10 @@ void Connection::fill(const Bytes& result) {
   }
   if (response.discarded()) {
     // With a stop the transaction is sent again.
-    if (stop == kv::STOP_NONE) fill_all(std::string(kDiscarded) + response.values(0).error());
+    if (stop == kv::STOP_NONE) fill_all(error_of_discarded(response.values(0).error()));
     return;
   }
-  memory_ = response.has_memory() ? std::optional(response.memory()) : std::nullopt;
+  slots_.note_settings(response);
   output_.reserve(output_.size() + result.size() + result.size() / 16);
   fill(response.values());
   if (stop == kv::STOP_NEEDS_SCAN) pieces_.emplace(*request_.commands(0).args().rbegin());
@@ -521,43 +542,10 @@ void Connection::take_piece(const kv::Response& response) {
 
 // Takes the replies to the first commands of the round.
 void Connection::fill(const google::protobuf::RepeatedPtrField<kv::Value>& values) {
-  int used = 0;
-  std::size_t done = 0;
-  for (; done < slots_.size(); ++done) {
-    const bool ready = slots_[done].kind == Slot::Kind::kReady;
-    if (!ready && used == values.size()) break;
-    fill(slots_[done], used, ready ? kv::Value::default_instance() : values[used]);
-    if (!ready) ++used;
-  }
-  if (done == slots_.size()) return finish_round();
+  slots_.fill(values);
+  if (slots_.empty()) return finish_round();
   // The rest of the round goes out next, because a limit has ended this request.
-  slots_.erase(slots_.begin(), slots_.begin() + static_cast<std::ptrdiff_t>(done));
-  request_.mutable_commands()->DeleteSubrange(0, used);
-}
-
-// Appends one reply to the output. `command` is the number of the slot's command, if it has one.
-void Connection::fill(const Slot& slot, int command, const kv::Value& value) {
-  switch (slot.kind) {
-    case Slot::Kind::kReady:
-      output_ += slot.text;
-      return;
-    case Slot::Kind::kCheck:
-      return;
-    case Slot::Kind::kWatch:
-    case Slot::Kind::kService: {
-      const kv::Command& asked = request_.commands(command);
-      const auto too_old = version_error(asked, value);
-      const kv::Value& answer = too_old ? *too_old : value;
-      if (slot.kind == Slot::Kind::kService) return write_value(answer, slot.protocol, output_);
-      return write_value(session_.watched.take(asked, answer), slot.protocol, output_);
-    }
-    case Slot::Kind::kConfig:
-      return write_value(value.has_error() ? value : with_maxmemory(slot.text, memory_),
-                         slot.protocol, output_);
-    case Slot::Kind::kInfo:
-      return write_value(completed_info({slot.text, slot.keyspace, slot.memory}, value, memory_),
-                         slot.protocol, output_);
-  }
+  request_.mutable_commands()->DeleteSubrange(0, values.size());
 }
 
 // Ends the round with the same error for all that asked the service; a transaction has one answer.
@@ -567,9 +555,7 @@ void Connection::fill_all(std::string_view error) {
   if (request_.atomic() && !error.empty()) {
     write_value(value, session_.protocol, output_);
   } else {
-    for (int command = 0; const Slot& slot : slots_) {
-      fill(slot, slot.kind == Slot::Kind::kReady ? 0 : command++, value);
-    }
+    slots_.fill_all(value);
   }
   finish_round();
 }
@@ -579,8 +565,7 @@ void Connection::finish_round() {
   pieces_.reset();
   timing_.finish();
   slots_.clear();
-  slots_.shrink_to_fit();
-  round_cost_ = round_arguments_ = ready_bytes_ = 0;
+  round_cost_ = round_arguments_ = 0;
   round_closed_ = has_write_ = is_tracked_ = false;
   other_names_.clear();
 }

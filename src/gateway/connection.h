@@ -4,19 +4,22 @@
 // Not thread-safe. `shared` outlives the connection.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
-#include <deque>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "common/result.h"
+#include "gateway/backlog.h"
+#include "gateway/command_guard.h"
 #include "gateway/keys_in_pieces.h"
 #include "gateway/load.h"
+#include "gateway/reply_slots.h"
 #include "gateway/reservation.h"
 #include "gateway/session.h"
+#include "gateway/subscriber.h"
 #include "gateway/users.h"
 #include "service/kv/request_timing.h"
 
@@ -51,15 +54,26 @@ class Connection {
   // can happen. nullopt with has_backlog(): write the output, then call again.
   std::optional<Request> advance(Turn turn = {SIZE_MAX, SIZE_MAX});
   bool has_backlog() const {
-    return !waiting_ && !(backlog_.empty() && unparsed_.empty() && slots_.empty());
+    return !waiting_ &&
+           (!slots_.empty() || !subscriber_.outbox().empty() || (has_input() && !is_held_));
   }
+  // Moves a piece of a subscriber's messages to the output. Before each advance(), call it and
+  // write the output until it returns false.
+  bool push();
+
+  // Whether it waits for the rules, the check of a password or a subscription. It then needs a turn
+  // when it calls `wake`, as it does for messages, and every second.
+  bool is_held() const { return is_held_ || subscriber_.awaits_cluster(); }
+  void set_wake(std::function<void()> wake) { session_.wake = std::move(wake); }
+  void on_new_rules();
+  Subscriber& subscriber() { return subscriber_; }
 
   // About the memory that it takes, with the payload of its request.
   std::size_t held_input() const;
   std::size_t held_replies() const {
-    return ready_bytes_ + output_.size() + (pieces_ ? pieces_->held_bytes() : 0);
+    return slots_.ready_bytes() + output_.size() + (pieces_ ? pieces_->held_bytes() : 0);
   }
-  bool within_command() const { return parser_.within_request(); }
+  bool within_command() const { return backlog_.parser().within_request(); }
   const Session& session() const { return session_; }
 
   // The result of the request under way: a kv::Response, within an audit::Response if there is
@@ -72,25 +86,15 @@ class Connection {
   bool closing() const { return closing_ && !waiting_ && slots_.empty(); }
 
  private:
-  // One reply to come, or text of finished ones.
-  struct Slot {
-    // kCheck has no reply. It makes a transaction with watched keys an update in any case.
-    enum class Kind { kReady, kService, kInfo, kConfig, kWatch, kCheck };
-    Kind kind = Kind::kReady;
-    bool ordered = false;  // kService: needs an update
-    Protocol protocol = Protocol::kResp2;
-    Bytes text = {};  // kReady: as written; kInfo: what the gateway knows; kConfig: the kv::Value
-    bool memory = false;  // kInfo: which sections follow
-    bool keyspace = false;
-  };
+  using Slot = ReplySlots::Slot;
 
-  void parse(BytesView& bytes);
-  void parse_rest();
+  bool is_broken() const { return !closing_ && !backlog_.parser().error().empty(); }
+  bool has_input() const { return !backlog_.empty() || is_broken(); }
   void stop_input();
   void note_foreign(const Foreign& foreign);
   void end_broken_input();
   bool gather(std::size_t work);
-  bool is_ordered() const { return std::ranges::any_of(slots_, &Slot::ordered); }
+  bool is_ordered() const { return slots_.is_ordered(); }
   // A read of a regenerated state must fail once the graph has stopped, and not see the live one.
   bool tracks() const {
     return is_tracked_ || shared_.accountability || session_.view != audit::VIEW_LIVE;
@@ -100,12 +104,15 @@ class Connection {
   void wrap(Request& out);
   bool fits_round(const ParsedCommand& next) const;
   void take(ParsedCommand parsed);
+  bool must_wait(const kv::CommandSpec* local, const kv::Command& command);
+  void dispatch(std::string_view name, ParsedCommand parsed);
   void reject(std::string_view name, std::string_view problem);
   bool take_control(std::string_view name);
   void exec();
   void run_queued();
   void queue(ParsedCommand parsed);
   void run(kv::Command command);
+  void run_local(const kv::Command& command);
   void run_info(const kv::Command& command);
   void ask_memory(Slot slot);
   void ask_nothing(Slot slot);
@@ -114,11 +121,9 @@ class Connection {
   void end_transaction();
 
   void reply(const kv::Value& value);
-  void reply_error(std::string_view message);
-  void reply_simple(std::string_view text);
-  void ready(Bytes text);
+  void reply_error(std::string_view message) { slots_.add_ready(error_line(message)); }
+  void reply_simple(const std::string& text) { slots_.add_ready("+" + text + "\r\n"); }
 
-  void fill(const Slot& slot, int command, const kv::Value& value);
   void fill_all(std::string_view error);
   void fill(const Bytes& result);
   void fill(const google::protobuf::RepeatedPtrField<kv::Value>& values);
@@ -128,22 +133,21 @@ class Connection {
   Shared& shared_;
   Session session_;
   Reader reader_{shared_.users};
-  RequestParser parser_;
-  std::deque<ParsedCommand> backlog_;
-  std::size_t backlog_cost_ = 0;
-  Bytes unparsed_;  // received from a stranger behind a request that is not answered yet
+  CommandGuard guard_{shared_, session_};
+  Subscriber subscriber_{shared_, session_};
+  Backlog backlog_;
+  bool is_held_ = false;  // The first command of the backlog has to wait.
+  Bytes output_;
 
   // The round being put together or under way.
   kv::Request request_;
-  std::optional<kv::Memory> memory_;  // as its response says
-  std::vector<Slot> slots_;
+  ReplySlots slots_{request_, session_.watched, output_};
   std::string author_;  // the connection's name at its first write, or else at its first read
   std::set<std::string> other_names_;
   bool has_write_ = false;
   bool is_tracked_ = false;  // Its requests are within an audit::Request.
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;
-  std::size_t ready_bytes_ = 0;
   bool round_closed_ = false;     // a transaction travels alone
   int asked_ = 0;                 // the first commands of request_, which are under way
   std::size_t asked_values_ = 0;  // replies to them that may be long
@@ -156,7 +160,6 @@ class Connection {
   std::size_t queued_cost_ = 0;  // of session_.queued
   bool waiting_ = false;
   bool closing_ = false;
-  Bytes output_;
 };
 
 }  // namespace steward::gateway

@@ -344,6 +344,31 @@ class LockedTest : public testing::Test {
 constexpr const char* kNoAuth = "-NOAUTH Authentication required.\r\n";
 constexpr const char* kWrong = "-WRONGPASS invalid username-password pair or user is disabled.\r\n";
 
+TEST_F(LockedTest, TheFileCountsOnlyForADefaultUserThatIsOnAndHasNoPassword) {
+  kv::RuleSet rules;
+  for (const char* name : {"default", "ann"}) {
+    kv::NamedRule& user = *rules.add_users();
+    user.set_name(name);
+    *user.mutable_rule() = kv::open_rule();
+  }
+  shared_.permissions.table = kv::RuleTable(rules);
+  connection_->on_new_rules();
+  EXPECT_EQ(say("PING\nAUTH other\n"), Bytes(kNoAuth) + kWrong);
+  EXPECT_EQ(say("AUTH new\n"), "+OK\r\n");
+  rules.mutable_users(0)->mutable_rule()->set_enabled(false);
+  shared_.permissions.table = kv::RuleTable(rules);
+  connection_->on_new_rules();
+  EXPECT_EQ(say("PING\nAUTH new\n"), Bytes(kNoAuth) + kWrong);
+  EXPECT_EQ(say("AUTH ann other\n"), "+OK\r\n");
+}
+
+TEST_F(LockedTest, TheFileCountsWhileTheClusterHasNeverAnswered) {
+  shared_.permissions.is_known = shared_.permissions.is_current = false;
+  shared_.started -= 10s;
+  EXPECT_EQ(say("AUTH new\nPING\nCLIENT LIST\n"), "+OK\r\n+PONG\r\n");
+  EXPECT_TRUE(connection_->is_held());
+}
+
 TEST_F(LockedTest, StrangersMayOnlySayAPassword) {
   for (const char* line : {"PING\n", "GET a\n", "FLUSHALL\n", "INFO\n", "MULTI\n",
                            "CONFIG GET requirepass\n", "CLIENT LIST\n", "COMMAND\n"}) {

@@ -23,6 +23,18 @@ inline constexpr metrics::Counter kCommands{{
 inline constexpr metrics::Counter kRefusals{{
     "gateway_refusals", kEvents, "",
     "A client was refused or disconnected."}};
+inline constexpr metrics::Counter kDenials{{
+    "gateway_denials", kEvents, "",
+    "An access rule has refused a command of a Redis client."}};
+inline constexpr metrics::Gauge kSubscriptions{{
+    "gateway_subscriptions", kObjects, "",
+    "The subscriptions of all connections to channels and patterns."}};
+inline constexpr metrics::Counter kDeliveries{{
+    "gateway_messages", kEvents, "",
+    "A message has arrived for one subscriber."}};
+inline constexpr metrics::Gauge kQueuedMessages{{
+    "gateway_queued_messages", kBytes, "",
+    "The memory of the messages that wait for their subscribers."}};
 inline constexpr metrics::Gauge kRequestsInFlight{{
     "gateway_requests_in_flight", kObjects, "",
     "The requests of clients that have been sent to the cluster and are not answered yet."}};

@@ -207,20 +207,24 @@ void run_help(Shared& /*shared*/, Session& /*session*/, const kv::Command& comma
   }
 }
 
-std::string describe_session(const Session& session) {
+std::string describe_session(const Session& session, std::size_t longest) {
+  std::string flags = session.subscriptions() > 0 ? "P" : "";
+  if (session.in_transaction) flags += 'x';
   const std::string multi =
       session.in_transaction ? std::to_string(session.queued.size()) : std::string("-1");
   return "id=" + std::to_string(session.id) + " addr=" + session.address +
-         " laddr=" + session.local_address + " fd=-1 name=" + session.name +
+         " laddr=" + session.local_address + " fd=-1 name=" + session.name.substr(0, longest) +
          " age=" + std::to_string(seconds_since(session.connected)) +
          " idle=" + std::to_string(seconds_since(session.active)) +
-         " flags=" + (session.in_transaction ? "x" : "N") +
-         " db=0 sub=0 psub=0 ssub=0 multi=" + multi +
+         " flags=" + (flags.empty() ? "N" : flags) +
+         " db=0 sub=" + std::to_string(session.channels) +
+         " psub=" + std::to_string(session.patterns) + " ssub=0 multi=" + multi +
          " qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0"
          " events=r cmd=" +
-         session.last_command +
-         " user=default redir=-1 resp=" + std::to_string(static_cast<int>(session.protocol)) +
-         " lib-name=" + session.library_name + " lib-ver=" + session.library_version;
+         session.last_command + " user=" + Bytes(user_name(session.login)) +
+         " redir=-1 resp=" + std::to_string(static_cast<int>(session.protocol)) +
+         " lib-name=" + session.library_name.substr(0, longest) +
+         " lib-ver=" + session.library_version.substr(0, longest);
 }
 
 InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
@@ -241,6 +245,11 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
     info.line("total_commands_processed", std::to_string(shared.commands_processed));
     info.line("rejected_connections", std::to_string(shared.rejected.count()));
     info.line("evicted_clients", std::to_string(shared.evicted.count()));
+    info.line("acl_access_denied_auth", std::to_string(shared.acl_log.count(kv::Refusal::LOGIN)));
+    info.line("acl_access_denied_cmd", std::to_string(shared.acl_log.count(kv::Refusal::COMMAND)));
+    info.line("acl_access_denied_key", std::to_string(shared.acl_log.count(kv::Refusal::KEY)));
+    info.line("acl_access_denied_channel",
+              std::to_string(shared.acl_log.count(kv::Refusal::CHANNEL)));
   }
   if (info.begin("replication", "Replication")) {
     info.line("role", "master");
@@ -251,6 +260,9 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
     info.line("steward_wrong_passwords", std::to_string(shared.wrong_passwords.count()));
     info.line("steward_failed_handshakes", std::to_string(shared.failed_handshakes.count()));
     info.line("steward_foreign_connections", std::to_string(shared.foreign.count()));
+    info.line("steward_acl_version", std::to_string(shared.permissions.table.version()));
+    info.line("steward_dropped_subscribers", std::to_string(shared.subscribers.dropped.count()));
+    info.line("steward_queued_message_bytes", std::to_string(shared.subscribers.queued_bytes));
     if (shared.accountability) {
       info.line("steward_dependencies_dropped", std::to_string(shared.users.dropped));
     }

@@ -6,8 +6,11 @@
 #include "common/log.h"
 #include "gateway/client.h"
 #include "gateway/exposure.h"
+#include "gateway/fan_out.h"
 #include "gateway/measure.h"
 #include "gateway/open_files.h"
+#include "gateway/password_checker.h"
+#include "gateway/rules_watch.h"
 #include "net/address_watch.h"
 #include "net/listen.h"
 
@@ -34,6 +37,8 @@ constexpr const char* kOwnHostRemedy =
 // How often files of passwords and certificates are looked at, and clients that have stalled.
 constexpr std::chrono::seconds kRefreshInterval(1);
 constexpr Duration kStopInterval = 10ms;
+// Subscriptions that a gateway cannot withdraw in this time lapse by themselves.
+constexpr Duration kLongestWithdrawal = 1s;
 constexpr Duration kSearchInterval = 100ms;  // for clients that may give way
 
 // One address at which clients come.
@@ -57,6 +62,10 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     common_->shared.users.unnamed_apart = options.unnamed_apart;
     common_->shared.accountability = options.accountability;
     common_->max_handshakes = options.max_handshakes;
+    common_->shared.subscribers.max_queued_bytes = options.max_queued_bytes;
+    common_->shared.password_checker = std::make_shared<PasswordChecker>(context);
+    common_->shared.fan_out =
+        std::make_shared<FanOut>(context, backend, common_->seen, common_->shared);
     common_->shared.backend_facts = [this] {
       auto facts = common_->backend.facts();
       facts.emplace_back("steward_requests_under_way",
@@ -88,6 +97,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       doors_.emplace_back(std::move(acceptor));
     }
     for (Door& door : doors_) accept(door);
+    watch_rules();
     return {};
   }
 
@@ -97,6 +107,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       if (error || self->common_->closed) return;
       self->common_->shared.access->refresh();
       self->address_watch_->check();
+      self->tick_clients();
       self->end_stalled();
       self->refresh();
     });
@@ -119,6 +130,9 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     common_->strangers.clear();
     common_->in_handshake.clear();
     common_->clients.clear();
+    rules_watch_.reset();
+    common_->shared.fan_out.reset();
+    common_->shared.password_checker.reset();
   }
 
   std::uint16_t port() const { return common_->shared.port; }
@@ -126,6 +140,21 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   void measure(metrics::Samples& samples) const { measure_clients(*common_, samples); }
 
  private:
+  void watch_rules() {
+    const auto on_change = [this] {
+      for (const auto& [number, client] : common_->clients) client->on_new_rules();
+    };
+    rules_watch_ = std::make_shared<RulesWatch>(common_->context, common_->backend, common_->seen,
+                                                common_->shared.permissions, on_change);
+    rules_watch_->start();
+  }
+
+  void tick_clients() {
+    const Duration now = common_->now();
+    auto& clients = common_->clients;
+    for (auto next = clients.begin(); next != clients.end();) (next++)->second->tick(now);
+  }
+
   void accept(Door& door) {
     door.acceptor.async_accept(
         door.peer, [self = shared_from_this(), &door](const ErrorOf& error, tcp::socket socket) {
@@ -152,7 +181,10 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       if (late) client->give_up();
       if (late || client->all_answered()) client->end();
     }
-    if (common_->clients.empty()) return done();
+    if (common_->clients.empty()) {
+      if (late || common_->shared.fan_out->is_idle()) return done();
+      deadline = std::min(deadline, common_->now() + kLongestWithdrawal);
+    }
     stop_.expires_after(kStopInterval);
     stop_.async_wait([self = shared_from_this(), deadline, done = std::move(done)](const ErrorOf&) {
       if (!self->common_->closed) self->finish(deadline, done);
@@ -235,6 +267,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   const std::shared_ptr<Common> common_;
   std::list<Door> doors_;
   std::unique_ptr<net::AddressWatch> address_watch_;
+  std::shared_ptr<RulesWatch> rules_watch_;
   asio::steady_timer refresh_;
   asio::steady_timer stop_;
   std::list<std::uint64_t> silent_;  // who could give way at the last search

@@ -23,14 +23,15 @@ struct GatewayOptions {
   std::string host = "127.0.0.1";
   std::uint16_t port = 0;  // 0: any free one
   bool linearizable_reads = false;
-  bool accountability = false;             // unless the backend knows
-  bool unnamed_apart = false;              // as in Users
-  std::uint32_t max_connections = 10'000;  // fewer, if the system does not allow so many
-  std::size_t max_handshakes = 1000;       // of TLS, under way; the oldest gives way
-  AccessFiles access;                      // who may use it
-  bool may_be_open = true;                 // whether anybody may, from other machines
-  std::size_t servers = 0;                 // to which the backend connects
-  std::size_t window_scale = 1;            // as wire::window_scale says of the cluster
+  bool accountability = false;               // unless the backend knows
+  bool unnamed_apart = false;                // as in Users
+  std::uint32_t max_connections = 10'000;    // fewer, if the system does not allow so many
+  std::size_t max_handshakes = 1000;         // of TLS, under way; the oldest gives way
+  AccessFiles access;                        // who may use it
+  bool may_be_open = true;                   // whether anybody may, from other machines
+  std::size_t servers = 0;                   // to which the backend connects
+  std::size_t window_scale = 1;              // as wire::window_scale says of the cluster
+  std::size_t max_queued_bytes = 256 << 20;  // of the messages for all subscribers
 };
 
 class Gateway {

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <limits>
 
+#include "gateway/acl_commands.h"
 #include "gateway/colliding_arguments.h"
+#include "gateway/config_commands.h"
 #include "gateway/describe.h"
+#include "gateway/login_commands.h"
 #include "service/audit/views.h"
 #include "service/kv/command_table.h"
-#include "service/kv/glob.h"
 #include "service/kv/reply.h"
 #include "service/kv/unsupported.h"
 
@@ -16,10 +18,12 @@ namespace {
 
 using kv::lower_case;
 
-void run_ping(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
-              kv::Value& reply) {
+void run_ping(Shared& /*shared*/, Session& session, const kv::Command& command, kv::Value& reply) {
   if (command.args_size() > 2) {
     kv::set_error(reply, "ERR wrong number of arguments for 'ping' command");
+  } else if (session.only_listens()) {
+    reply.mutable_array()->add_values()->set_bulk("pong");
+    reply.mutable_array()->add_values()->set_bulk(command.args_size() == 2 ? command.args(1) : "");
   } else if (command.args_size() == 2) {
     reply.set_bulk(command.args(1));
   } else {
@@ -57,24 +61,6 @@ void run_unwatch(Shared& /*shared*/, Session& session, const kv::Command& /*comm
   kv::set_ok(reply);
 }
 
-// What may stand in names that CLIENT LIST shows in one line.
-bool printable(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) { return c >= '!' && c <= '~'; });
-}
-
-bool check_name(const std::string& name, kv::Value& reply) {
-  if (printable(name)) return true;
-  kv::set_error(reply, "ERR Client names cannot contain spaces, newlines or special characters.");
-  return false;
-}
-
-void run_client_setname(Shared& /*shared*/, Session& session, const kv::Command& command,
-                        kv::Value& reply) {
-  if (!check_name(command.args(2), reply)) return;
-  session.name = command.args(2);
-  kv::set_ok(reply);
-}
-
 void run_client_getname(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
                         kv::Value& reply) {
   kv::set_bulk_or_null(reply, session.name.empty() ? nullptr : &session.name);
@@ -83,21 +69,6 @@ void run_client_getname(Shared& /*shared*/, Session& session, const kv::Command&
 void run_client_id(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
                    kv::Value& reply) {
   kv::set_integer(reply, static_cast<std::int64_t>(session.id));
-}
-
-void run_client_setinfo(Shared& /*shared*/, Session& session, const kv::Command& command,
-                        kv::Value& reply) {
-  const std::string option = lower_case(command.args(2));
-  const std::string& text = command.args(3);
-  if (option != "lib-name" && option != "lib-ver") {
-    return kv::set_error(reply, "ERR Unrecognized option '" + command.args(2) + "'");
-  }
-  if (!printable(text)) {
-    return kv::set_error(
-        reply, "ERR " + option + " cannot contain spaces, newlines or special characters.");
-  }
-  (option == "lib-name" ? session.library_name : session.library_version) = text;
-  kv::set_ok(reply);
 }
 
 void run_client_info(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
@@ -131,180 +102,13 @@ void run_client_no_evict(Shared& /*shared*/, Session& /*session*/, const kv::Com
   kv::set_ok(reply);
 }
 
-// There is one user, "default", who comes with any password where none is needed: as in Redis.
-bool authenticate(Shared& shared, Session& session, const std::string& user,
-                  const std::string& password, kv::Value& reply) {
-  const Passwords* passwords = shared.passwords();
-  if (user != "default" || (passwords != nullptr && !passwords->accept(password))) {
-    shared.wrong_passwords.add("a wrong user or password came from " + session.address);
-    kv::set_error(reply, "WRONGPASS invalid username-password pair or user is disabled.");
-    return false;
-  }
-  session.authenticated = true;
-  return true;
-}
-
-void run_auth(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  if (command.args_size() > 3) return kv::set_error(reply, kv::kSyntaxError);
-  const bool named = command.args_size() == 3;
-  if (!named && shared.passwords() == nullptr) {
-    return kv::set_error(reply,
-                         "ERR AUTH <password> called without any password configured for the "
-                         "default user. Are you sure your configuration is correct?");
-  }
-  const std::string& password = command.args(named ? 2 : 1);
-  if (authenticate(shared, session, named ? command.args(1) : "default", password, reply)) {
-    kv::set_ok(reply);
-  }
-}
-
-// The options of a HELLO, of which none takes effect unless all are right.
-struct Hello {
-  std::optional<Protocol> protocol;
-  const std::string* user = nullptr;
-  const std::string* password = nullptr;
-  const std::string* name = nullptr;
-};
-
-bool parse_hello(const kv::Command& command, Hello& hello, kv::Value& reply) {
-  if (command.args_size() >= 2) {
-    const auto version = kv::parse_integer(command.args(1));
-    if (!version) {
-      kv::set_error(reply, "ERR Protocol version is not an integer or out of range");
-      return false;
-    }
-    if (*version != 2 && *version != 3) {
-      kv::set_error(reply, "NOPROTO unsupported protocol version");
-      return false;
-    }
-    hello.protocol = *version == 3 ? Protocol::kResp3 : Protocol::kResp2;
-  }
-  for (int i = 2; i < command.args_size(); ++i) {
-    const std::string option = lower_case(command.args(i));
-    const int operands = command.args_size() - 1 - i;
-    if (option == "auth" && operands >= 2) {
-      hello.user = &command.args(++i);
-      hello.password = &command.args(++i);
-    } else if (option == "setname" && operands >= 1) {
-      hello.name = &command.args(++i);
-      if (!check_name(*hello.name, reply)) return false;
-    } else {
-      kv::set_error(reply, "ERR Syntax error in HELLO option '" + command.args(i) + "'");
-      return false;
-    }
-  }
-  return true;
-}
-
-bool accept_hello(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  Hello hello;
-  if (!parse_hello(command, hello, reply)) return false;
-  if (hello.user != nullptr &&
-      !authenticate(shared, session, *hello.user, *hello.password, reply)) {
-    return false;
-  }
-  if (!session.authenticated) {
-    kv::set_error(reply,
-                  "NOAUTH HELLO must be called with the client already authenticated, otherwise "
-                  "the HELLO AUTH <user> <pass> option can be used to authenticate the client "
-                  "and select the RESP protocol version at the same time");
-    return false;
-  }
-  if (hello.name != nullptr) session.name = *hello.name;
-  session.protocol = hello.protocol.value_or(session.protocol);
-  return true;
-}
-
-void run_hello(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  if (!accept_hello(shared, session, command, reply)) return;
-  kv::Values& map = *reply.mutable_map();
-  const auto add = [&map](std::string_view key) -> kv::Value& {
-    map.add_values()->set_bulk(std::string(key));
-    return *map.add_values();
-  };
-  add("server").set_bulk("redis");
-  add("version").set_bulk(std::string(kRedisVersion));
-  add("proto").set_integer(static_cast<int>(session.protocol));
-  add("id").set_integer(static_cast<std::int64_t>(session.id));
-  add("mode").set_bulk("standalone");
-  add("role").set_bulk("master");
-  add("modules").mutable_array();
-}
-
-struct Parameter {
-  std::string_view name;
-  std::string_view value;  // fixed
-};
-constexpr std::string_view kReadParameter = "steward-read";
-constexpr std::string_view kClientsParameter = "maxclients";
-constexpr std::string_view kMemoryParameter = "maxmemory";
-// What tools ask for before they start; true of this service, and not to be changed.
-constexpr Parameter kFixedParameters[] = {{"appendonly", "no"},
-                                          {"databases", "1"},
-                                          {"maxmemory-policy", "noeviction"},
-                                          {"proto-max-bulk-len", "524288"},
-                                          {"save", ""}};
-
-void run_config_get(Shared& shared, Session& /*session*/, const kv::Command& command,
-                    kv::Value& reply) {
-  kv::Values& map = *reply.mutable_map();
-  const auto add_if_wanted = [&](std::string_view name, std::string_view value) {
-    for (int i = 2; i < command.args_size(); ++i) {
-      const std::string pattern = lower_case(command.args(i).substr(0, 256));
-      if (!kv::glob_match(pattern, name)) continue;
-      map.add_values()->set_bulk(std::string(name));
-      map.add_values()->set_bulk(std::string(value));
-      return;
-    }
-  };
-  for (const auto& [name, value] : kFixedParameters) add_if_wanted(name, value);
-  add_if_wanted(kMemoryParameter, "");  // see maxmemory_in()
-  add_if_wanted(kClientsParameter, std::to_string(shared.max_connections));
-  add_if_wanted(kReadParameter, shared.linearizable_reads ? "linearizable" : "local");
-}
-
-void config_error(kv::Value& reply, const std::string& parameter, std::string_view reason) {
-  kv::set_error(reply, "ERR CONFIG SET failed (possibly related to argument '" + parameter +
-                           "') - " + std::string(reason));
-}
-
-// All or nothing, as in Redis.
-void run_config_set(Shared& shared, Session& /*session*/, const kv::Command& command,
-                    kv::Value& reply) {
-  if (command.args_size() % 2 != 0) return kv::set_error(reply, kv::kSyntaxError);
-  std::optional<bool> linearizable;
-  for (int i = 2; i < command.args_size(); i += 2) {
-    const std::string name = lower_case(command.args(i));
-    const std::string value = lower_case(command.args(i + 1));
-    const bool fixed = name == kClientsParameter ||
-                       std::any_of(std::begin(kFixedParameters), std::end(kFixedParameters),
-                                   [&](const Parameter& p) { return p.name == name; });
-    if (fixed) return config_error(reply, command.args(i), "can't set immutable config");
-    if (name == kMemoryParameter) {
-      return config_error(reply, command.args(i), "operators set it with `steward maxmemory`");
-    }
-    if (name == "requirepass") {
-      return config_error(reply, command.args(i),
-                          "passwords stand in the file that the gateway was started with");
-    }
-    if (name != kReadParameter) {
-      return kv::set_error(reply, "ERR Unknown option or number of arguments for CONFIG SET - '" +
-                                      command.args(i) + "'");
-    }
-    if (linearizable) return config_error(reply, command.args(i), "duplicate parameter");
-    if (value != "local" && value != "linearizable") {
-      return config_error(reply, command.args(i),
-                          "argument(s) must be one of the following: local, linearizable");
-    }
-    linearizable = value == "linearizable";
-  }
-  if (linearizable) shared.linearizable_reads = *linearizable;
-  kv::set_ok(reply);
-}
-
 constexpr std::string_view kConnectionFlags = "noscript loading stale";
 constexpr std::string_view kControlFlags = "noscript loading stale fast allow_busy";
 constexpr std::string_view kSlowConnection = "slow connection";
+constexpr std::string_view kAdminFlags = "admin noscript loading stale";
+constexpr std::string_view kSlowAdmin = "admin slow dangerous";
+constexpr std::string_view kSubscriberFlags = "pubsub noscript loading stale";
+constexpr std::string_view kOnlyOperators = "Is refused, because operators use `steward acl`";
 
 constexpr LocalCommand local(std::string_view name, int arity, std::string_view flags,
                              std::string_view categories, std::string_view group,
@@ -323,6 +127,29 @@ constexpr LocalCommand local(std::string_view name, int arity, std::string_view 
 }
 
 constexpr LocalCommand kLocalCommands[] = {
+    local("acl", -2, "", "slow", "server", "6.0.0", "A container for commands on access rules",
+          nullptr),
+    local("acl|cat", -2, kConnectionFlags, "slow", "server", "6.0.0",
+          "Lists the categories, or the commands of one", run_acl_cat, "[<category>]"),
+    local("acl|deluser", -3, kAdminFlags, kSlowAdmin, "server", "6.0.0", kOnlyOperators,
+          refuse_acl_change),
+    local("acl|getuser", 3, kAdminFlags, kSlowAdmin, "server", "6.0.0",
+          "Returns the rule of a user", run_acl_getuser, "<username>"),
+    local("acl|help", 2, "loading stale", "slow", "server", "6.0.0", "Prints this help", run_help),
+    local("acl|list", 2, kAdminFlags, kSlowAdmin, "server", "6.0.0",
+          "Lists the users with their rules", run_acl_list),
+    local("acl|load", 2, kAdminFlags, kSlowAdmin, "server", "6.0.0", kOnlyOperators,
+          refuse_acl_change),
+    local("acl|log", -2, kAdminFlags, kSlowAdmin, "server", "6.0.0",
+          "Lists or forgets the latest refusals at this gateway", nullptr, "[<count> | RESET]"),
+    local("acl|save", 2, kAdminFlags, kSlowAdmin, "server", "6.0.0", kOnlyOperators,
+          refuse_acl_change),
+    local("acl|setuser", -3, kAdminFlags, kSlowAdmin, "server", "6.0.0", kOnlyOperators,
+          refuse_acl_change),
+    local("acl|users", 2, kAdminFlags, kSlowAdmin, "server", "6.0.0",
+          "Lists the names of the users", run_acl_users),
+    local("acl|whoami", 2, kConnectionFlags, "slow", "server", "6.0.0",
+          "Returns the user of the connection", run_acl_whoami),
     local("auth", -2, "noscript loading stale fast no_auth allow_busy", "fast connection",
           "connection", "1.0.0", "Tells the connection's password", run_auth),
     local("client", -2, "", "slow", "connection", "2.4.0",
@@ -335,10 +162,10 @@ constexpr LocalCommand kLocalCommands[] = {
           "Returns the number of the connection", run_client_id),
     local("client|info", 2, kConnectionFlags, kSlowConnection, "connection", "6.2.0",
           "Describes the connection", run_client_info),
-    local("client|list", -2, "admin noscript loading stale", "admin slow dangerous connection",
-          "connection", "2.4.0", "Describes every connection of this gateway", run_client_list),
-    local("client|no-evict", 3, "admin noscript loading stale", "admin slow dangerous connection",
-          "connection", "7.0.0", "Protects the connection from eviction, which never happens here",
+    local("client|list", -2, kAdminFlags, "admin slow dangerous connection", "connection", "2.4.0",
+          "Describes every connection of this gateway", run_client_list),
+    local("client|no-evict", 3, kAdminFlags, "admin slow dangerous connection", "connection",
+          "7.0.0", "Protects the connection from eviction, which never happens here",
           run_client_no_evict, "(ON|OFF)"),
     local("client|setinfo", 4, kConnectionFlags, kSlowConnection, "connection", "7.2.0",
           "Notes the client library's name or version", run_client_setinfo,
@@ -361,12 +188,12 @@ constexpr LocalCommand kLocalCommands[] = {
           "Lists the names of the commands", run_command_list),
     local("config", -2, "", "slow", "server", "2.0.0", "A container for commands on settings",
           nullptr),
-    local("config|get", -3, "admin noscript loading stale", "admin slow dangerous", "server",
-          "2.0.0", "Returns settings of the gateway", run_config_get, "<pattern> [<pattern> ...]"),
+    local("config|get", -3, kAdminFlags, kSlowAdmin, "server", "2.0.0",
+          "Returns settings of the gateway", run_config_get, "<pattern> [<pattern> ...]"),
     local("config|help", 2, "loading stale", "slow", "server", "5.0.0", "Prints this help",
           run_help),
-    local("config|set", -4, "admin noscript loading stale", "admin slow dangerous", "server",
-          "2.0.0", "Changes settings of the gateway", run_config_set, "<directive> <value>"),
+    local("config|set", -4, kAdminFlags, kSlowAdmin, "server", "2.0.0",
+          "Changes settings of the gateway", run_config_set, "<directive> <value>"),
     local("discard", 1, kControlFlags, "fast transaction", "transactions", "2.0.0",
           "Forgets a transaction", nullptr),
     local("echo", 2, "loading stale fast", "fast connection", "connection", "1.0.0",
@@ -381,12 +208,20 @@ constexpr LocalCommand kLocalCommands[] = {
           "Begins a transaction", nullptr),
     local("ping", -1, "fast", "fast connection", "connection", "1.0.0",
           "Returns PONG or its argument", run_ping),
+    local("psubscribe", -2, kSubscriberFlags, "pubsub slow", "pubsub", "2.0.0",
+          "Subscribes to the channels that match patterns", nullptr),
+    local("punsubscribe", -1, kSubscriberFlags, "pubsub slow", "pubsub", "2.0.0",
+          "Ends subscriptions to patterns", nullptr),
     local("quit", -1, "noscript loading stale fast no_auth allow_busy", "fast connection",
           "connection", "1.0.0", "Closes the connection", nullptr),
     local("reset", 1, "noscript loading stale fast no_auth allow_busy", "fast connection",
           "connection", "6.2.0", "Makes the connection as if it were new", nullptr),
     local("select", 2, "loading stale fast", "fast connection", "connection", "1.0.0",
           "Selects a database; there is only 0", run_select),
+    local("subscribe", -2, kSubscriberFlags, "pubsub slow", "pubsub", "2.0.0",
+          "Subscribes to channels", nullptr),
+    local("unsubscribe", -1, kSubscriberFlags, "pubsub slow", "pubsub", "2.0.0",
+          "Ends subscriptions to channels", nullptr),
     local("unwatch", 1, kControlFlags, "fast transaction", "transactions", "2.2.0",
           "Forgets the watched keys", run_unwatch),
 };
@@ -397,11 +232,16 @@ const LocalCommand* find_row(std::string_view name) {
   return it == std::end(kLocalCommands) ? nullptr : &*it;
 }
 
+// The rows of its subcommands follow a container.
 bool is_container(const LocalCommand& row) {
-  const std::string prefix = std::string(row.spec.name) + "|";
-  return std::any_of(
-      std::begin(kLocalCommands), std::end(kLocalCommands),
-      [&](const LocalCommand& other) { return other.spec.name.starts_with(prefix); });
+  const LocalCommand* next = &row + 1;
+  return next != std::end(kLocalCommands) && next->spec.name.find('|') != std::string_view::npos;
+}
+
+// Clients cannot name the commands that only gateways send.
+const kv::CommandSpec* find_public(std::string_view name) {
+  const kv::CommandSpec* spec = kv::find_command(name);
+  return spec != nullptr && spec->stands_for.empty() ? spec : nullptr;
 }
 
 // As Redis quotes it in the error.
@@ -418,7 +258,9 @@ std::optional<std::string> unsupported_error(const kv::Command& command,
   const bool is_sub = container != nullptr;
   const std::string word = command.args(is_sub ? 1 : 0).substr(0, 64);
   const std::string prefix = is_sub ? std::string(container->name) + "|" : "";
-  if (!kv::is_unsupported(prefix + lower_case(word))) return std::nullopt;
+  const std::string name = prefix + lower_case(word);
+  if (!kv::is_unsupported(name) && !kv::has_word("acl|dryrun acl|genpass", name))
+    return std::nullopt;
   return std::string("ERR unknown ") + (is_sub ? "subcommand '" : "command '") + word +
          "': Steward does not support it";
 }
@@ -436,7 +278,7 @@ const LocalCommand* find_local(const kv::Command& command) {
 
 std::optional<std::string> check_command(const kv::Command& command) {
   if (auto error = check_script_arguments(command)) return error;
-  if (kv::find_command(command.args(0)) != nullptr) return kv::check_call(command, Rules::newest());
+  if (find_public(command.args(0)) != nullptr) return kv::check_call(command, Rules::newest());
   const LocalCommand* row = find_local(command);
   if (row == nullptr) {
     const kv::CommandSpec* container = find_any(command.args(0));
@@ -448,17 +290,11 @@ std::optional<std::string> check_command(const kv::Command& command) {
   return std::nullopt;
 }
 
-kv::Value* maxmemory_in(kv::Value& settings) {
-  for (int i = 0; i + 1 < settings.map().values_size(); i += 2) {
-    if (settings.map().values(i).bulk() != kMemoryParameter) continue;
-    return settings.mutable_map()->mutable_values(i + 1);
-  }
-  return nullptr;
-}
-
 std::vector<const kv::CommandSpec*> all_commands() {
   std::vector<const kv::CommandSpec*> specs;
-  for (const kv::CommandSpec& spec : kv::commands()) specs.push_back(&spec);
+  for (const kv::CommandSpec& spec : kv::commands()) {
+    if (spec.stands_for.empty()) specs.push_back(&spec);
+  }
   for (const LocalCommand& row : kLocalCommands) {
     if (row.spec.name.find('|') == std::string_view::npos) specs.push_back(&row.spec);
   }
@@ -466,7 +302,7 @@ std::vector<const kv::CommandSpec*> all_commands() {
 }
 
 const kv::CommandSpec* find_any(std::string_view name) {
-  if (const kv::CommandSpec* spec = kv::find_command(name)) return spec;
+  if (const kv::CommandSpec* spec = find_public(name)) return spec;
   const std::string lower = lower_case(name);
   const LocalCommand* row = lower.find('|') == std::string::npos ? find_row(lower) : nullptr;
   return row == nullptr ? nullptr : &row->spec;

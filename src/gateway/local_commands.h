@@ -27,9 +27,6 @@ const LocalCommand* find_local(const kv::Command& command);
 // What can be said against a command, local or the service's, before it runs; starts with its code.
 std::optional<std::string> check_command(const kv::Command& command);
 
-// Where a reply of CONFIG GET has the value of maxmemory, which only the service knows; or nullptr.
-kv::Value* maxmemory_in(kv::Value& settings);
-
 // Service commands first, then local ones; no subcommands.
 std::vector<const kv::CommandSpec*> all_commands();
 const kv::CommandSpec* find_any(std::string_view name);

@@ -6,6 +6,7 @@
 #include <ctime>
 
 #include "gateway/counters.h"
+#include "gateway/fan_out.h"
 
 namespace steward::gateway {
 namespace {
@@ -35,6 +36,16 @@ void measure_clients(const Common& common, metrics::Samples& samples) {
   add_refusals("other_protocol", shared.foreign);
   add_refusals("too_many_clients", shared.rejected);
   add_refusals("evicted", shared.evicted);
+  add_refusals("dropped_subscriber", shared.subscribers.dropped);
+  const auto add_denials = [&](const char* name, kv::Refusal::Reason reason) {
+    samples.add(counters::kDenials, shared.acl_log.count(reason), {{"reason", name}});
+  };
+  add_denials("command", kv::Refusal::COMMAND);
+  add_denials("key", kv::Refusal::KEY);
+  add_denials("channel", kv::Refusal::CHANNEL);
+  samples.add(counters::kSubscriptions, shared.fan_out->subscriptions());
+  samples.add(counters::kDeliveries, shared.subscribers.messages);
+  samples.add(counters::kQueuedMessages, shared.subscribers.queued_bytes);
   samples.add(counters::kRequestsInFlight, common.scheduler.under_way());
   samples.add(counters::kRequestsWaiting, common.scheduler.waiting());
   samples.add(counters::kBuffered, common.buffers.shared_bytes());

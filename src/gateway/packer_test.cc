@@ -25,6 +25,7 @@ class PackerTest : public testing::Test, public connect::Backend {
   void query(Bytes payload, bool packed, Sequence at, Callback done) override {
     sent_.push_back({payload, packed, at, done});
   }
+  void await_signal(wire::SignalWait /*wait*/, Callback /*done*/) override { ADD_FAILURE(); }
   bool takes_packs() override { return takes_packs_; }
   bool is_wide() const override { return true; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }

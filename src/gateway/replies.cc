@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "gateway/local_commands.h"
+#include "gateway/config_commands.h"
 #include "service/audit/audit.pb.h"
 #include "service/kv/command_table.h"
 #include "service/kv/reply.h"
@@ -30,8 +30,11 @@ std::optional<kv::Value> version_error(const kv::Command& command, const kv::Val
   if (!is_unknown || !kv::is_of_newer_rules(spec, command)) return std::nullopt;
   const Rules needed = Rules::first_with(spec.feature.value_or(Feature::kExpiry));
   kv::Value error;
-  kv::set_error(error, (spec.feature ? "ERR unknown command '" : "ERR unknown option of '") +
-                           command.args(0) + "': Steward supports it from cluster version " +
+  const std::string start = spec.feature ? "ERR unknown command '" : "ERR unknown option of '";
+  const std::string unknown = spec.stands_for.empty()
+                                  ? start + command.args(0)
+                                  : "ERR Unknown option '" + Bytes(kEventsParameter);
+  kv::set_error(error, unknown + "': Steward supports it from cluster version " +
                            std::to_string(needed.number()) +
                            " on, and an operator raises the version with `steward rules --raise`");
   return error;
@@ -45,10 +48,14 @@ int values_in(const Bytes& result) {
 }
 
 // Servers and rules that do not tell it have no limit.
-kv::Value with_maxmemory(const Bytes& settings, const std::optional<kv::Memory>& memory) {
+kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memory>& memory,
+                             const Bytes& keyspace_events) {
   kv::Value reply;
   reply.ParseFromString(settings);
-  maxmemory_in(reply)->set_bulk(std::to_string(memory ? memory->limit() : 0));
+  if (kv::Value* limit = setting_in(reply, kMemoryParameter)) {
+    limit->set_bulk(std::to_string(memory ? memory->limit() : 0));
+  }
+  if (kv::Value* events = setting_in(reply, kEventsParameter)) events->set_bulk(keyspace_events);
   return reply;
 }
 

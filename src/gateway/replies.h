@@ -22,7 +22,8 @@ std::optional<kv::Value> version_error(const kv::Command& command, const kv::Val
 int values_in(const Bytes& result);
 
 // These add what only the cluster knows to the replies to CONFIG GET and INFO.
-kv::Value with_maxmemory(const Bytes& settings, const std::optional<kv::Memory>& memory);
+kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memory>& memory,
+                             const Bytes& keyspace_events);
 kv::Value completed_info(InfoText info, const kv::Value& keys,
                          const std::optional<kv::Memory>& memory);
 

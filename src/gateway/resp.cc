@@ -280,6 +280,14 @@ void write_array_header(std::size_t size, Bytes& out) {
   write_number('*', static_cast<std::int64_t>(size), out);
 }
 
+void write_bulk(BytesView text, Bytes& out) { write_blob('$', "", text, out); }
+
+Bytes error_line(std::string_view message) {
+  Bytes line;
+  write_line('-', message, line);
+  return line;
+}
+
 void write_value(const kv::Value& value, Protocol protocol, Bytes& out) {
   const bool resp3 = protocol == Protocol::kResp3;
   switch (value.kind_case()) {

@@ -80,5 +80,7 @@ enum class Protocol { kResp2 = 2, kResp3 = 3 };
 // Appends the reply as the wire wants it.
 void write_value(const kv::Value& value, Protocol protocol, Bytes& out);
 void write_array_header(std::size_t size, Bytes& out);
+void write_bulk(BytesView text, Bytes& out);
+Bytes error_line(std::string_view message);  // The message starts with its code.
 
 }  // namespace steward::gateway

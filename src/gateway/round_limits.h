@@ -18,7 +18,7 @@ inline bool may_change_view(std::string_view name) { return name == "select" || 
 
 // What is written after these may be another user's.
 inline bool may_change_user(std::string_view name, const kv::Command& command) {
-  return name == "hello" || name == "reset" ||
+  return name == "auth" || name == "hello" || name == "reset" ||
          (name == "client" && command.args_size() == 3 &&
           kv::lower_case(command.args(1).substr(0, 64)) == "setname");
 }

@@ -5,13 +5,17 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "crypto/secret.h"
 #include "gateway/access.h"
+#include "gateway/acl_log.h"
+#include "gateway/permissions.h"
 #include "gateway/resp.h"
 #include "gateway/users.h"
 #include "gateway/watched_keys.h"
@@ -26,9 +30,20 @@ inline constexpr std::string_view kRedisVersion = "7.0.15";
 
 using Clock = std::chrono::steady_clock;
 
+class FanOut;
+class PasswordChecker;
+class Subscriber;
+struct PasswordCheck;
+
 struct Session {
+  std::size_t subscriptions() const { return channels + patterns; }
+  // RESP2 cannot tell messages from replies, so it allows a subscriber only a few commands.
+  bool only_listens() const { return subscriptions() > 0 && protocol == Protocol::kResp2; }
+
   std::uint64_t id = 0;
   bool authenticated = true;
+  kv::Login login;  // The user "default" has the empty name here.
+  std::shared_ptr<const PasswordCheck> password_check;  // of the login that is next
   std::string address;
   std::string local_address;
   Protocol protocol = Protocol::kResp2;
@@ -43,6 +58,10 @@ struct Session {
   WatchedKeys watched;
   Clock::time_point connected{};
   Clock::time_point active{};
+  std::size_t channels = 0;  // These two count the confirmed subscriptions.
+  std::size_t patterns = 0;
+  // It gives the connection a turn in a later event. A copy may outlive the connection.
+  std::function<void()> wake = [] {};
 };
 
 // Clients refused for one reason: all are counted, some are told of in the log.
@@ -57,6 +76,16 @@ class Refusals {
  private:
   std::uint64_t count_ = 0;
   net::OccasionalLog log_;
+};
+
+// What the subscribers of a gateway take together.
+struct Subscribers {
+  std::set<Subscriber*> all;  // that have ever sent a command on subscriptions
+  std::size_t topic_bytes = 0;
+  std::size_t queued_bytes = 0;
+  std::size_t max_queued_bytes = SIZE_MAX;
+  std::uint64_t messages = 0;  // Each counts once for each receiver.
+  Refusals dropped;
 };
 
 struct Shared {
@@ -76,6 +105,12 @@ struct Shared {
   Refusals rejected;  // since there is no room
   Refusals evicted;   // for what they kept from others
   Users users;
+  Permissions permissions;
+  AclLog acl_log;
+  Subscribers subscribers;
+  // Only users with passwords need the first, and only subscriptions the second.
+  std::shared_ptr<PasswordChecker> password_checker;
+  std::shared_ptr<FanOut> fan_out;
   Clock::time_point started = Clock::now();
   std::map<std::uint64_t, const Session*> sessions;
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;

@@ -1,6 +1,6 @@
 // A client's socket, with or without TLS, which never blocks: what cannot be done now fails with
-// would_block, and is tried again when wait_input or wait_output calls back. One thread, one wait
-// at a time.
+// would_block, and is tried again when wait_input or wait_output calls back. One thread, and one
+// wait of each kind at a time.
 #pragma once
 
 #include <boost/asio/buffer.hpp>

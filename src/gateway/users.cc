@@ -54,6 +54,17 @@ void Reader::reset() {
   if (!was_apart_) own_.forget();
 }
 
+void Reader::note(const audit::Response& source, const std::string& name) {
+  const std::shared_ptr<audit::Provenance> user = user_called(name);
+  was_apart_ |= user == nullptr;
+  for (audit::Provenance* reads : {&own_, user.get()}) {
+    if (reads == nullptr) continue;
+    const std::uint64_t dropped = reads->dropped();
+    reads->note(source);
+    users_.dropped += reads->dropped() - dropped;
+  }
+}
+
 Bytes Reader::request(Bytes payload, bool update, audit::View view, const std::string& name) {
   user_ = user_called(name);
   was_apart_ |= user_ == nullptr;

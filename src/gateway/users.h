@@ -40,6 +40,9 @@ class Reader {
   // `others`: further names that the connection had within a transaction.
   Result<Bytes> result(BytesView encoded, bool goes_on, const std::set<std::string>& others);
 
+  // The connection has received a message with this source, which counts as a read.
+  void note(const audit::Response& source, const std::string& name);
+
   void reset();
   std::size_t size() const { return own_.size(); }
 

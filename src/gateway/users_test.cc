@@ -61,6 +61,31 @@ TEST_F(GatewayUsers, RequestsOfAGatewayThatHasNotSeenTheStartAreSentAgainAndTrac
   EXPECT_EQ(label(1), Label::kSuspect);
 }
 
+TEST_F(GatewayUsers, OnlyALoginGivesTheNameOfAUserWithARule) {
+  kv::RuleSet rules;
+  rules.add_users()->set_name("ann");
+  *rules.mutable_users(0)->mutable_rule() = kv::open_rule();
+  shared_.permissions.table = kv::RuleTable(rules);
+  const auto author = [](Connection& connection, BytesView lines) {
+    connection.receive(lines);
+    audit::Request request;
+    EXPECT_TRUE(request.ParseFromString(connection.advance().value().payload));
+    return request.user();
+  };
+  EXPECT_EQ(author(one_, "AUTH ann any\nCLIENT SETNAME bob\nSET a 1\n"), "ann");
+  EXPECT_EQ(author(other_, "CLIENT SETNAME ann\nSET a 1\n"), "");
+}
+
+TEST_F(GatewayUsers, AMessageCountsAsAReadOfItsSource) {
+  const Bytes source =
+      service_->query(audit::Provenance().request(audit::kv_request({{"GET", "rate"}}), false));
+  EXPECT_EQ(say(other_, "SET before 1\n"), Label::kNotAffected);
+  one_.subscriber().on_message(
+      1, std::make_shared<const Push>("*0\r\n", shared_.subscribers.queued_bytes, source));
+  ASSERT_TRUE(one_.push());
+  EXPECT_EQ(say(other_, "SET after 1\n"), Label::kSuspect);
+}
+
 TEST_F(GatewayUsers, AWriteAfterGetanyNeedsOneCleanAlternative) {
   say(other_, "SET second 9\n");
   const accountability::Node second = service_->graph().graph().end() - 1;

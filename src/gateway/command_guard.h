@@ -1,0 +1,42 @@
+// Applies the gateway's copy of the rules to the commands of one connection that the servers do not
+// see, or see only at EXEC. Not thread-safe. Both references outlive it.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "gateway/session.h"
+#include "service/kv/command_spec.h"
+
+namespace steward::gateway {
+
+inline bool needs_no_login(const kv::CommandSpec& spec) {
+  return kv::has_word(spec.flags, "no_auth");
+}
+
+class CommandGuard {
+ public:
+  CommandGuard(Shared& shared, Session& session) : shared_(shared), session_(session) {}
+
+  // Whether a local command has to wait for the rules or for the check of a password. Ask again
+  // when the session is woken, and every second.
+  bool must_wait(const kv::CommandSpec& spec, const kv::Command& command);
+
+  // These return the error, and log it if a rule is its cause.
+  std::optional<std::string> check(const kv::CommandSpec& spec, const kv::Command& command);
+  std::optional<std::string> check_queued();
+
+  bool may_count_keys() const;
+
+ private:
+  bool awaits_rules();
+  std::optional<std::string> check_rules(const kv::CommandSpec& spec, const kv::Command& command);
+  std::optional<std::string> check_mode(const kv::CommandSpec& spec,
+                                        const kv::Command& command) const;
+
+  Shared& shared_;
+  Session& session_;
+  std::optional<Clock::time_point> awaits_rules_until_;
+};
+
+}  // namespace steward::gateway

@@ -1,0 +1,86 @@
+#include "gateway/fan_out.h"
+
+#include <algorithm>
+
+#include "gateway/subscriber.h"
+
+namespace steward::gateway {
+namespace {
+
+Bytes encode_message(const kv::Message& message, const std::optional<Bytes>& pattern) {
+  constexpr std::size_t kFramingBytes = 56;
+  Bytes text;
+  text.reserve(kFramingBytes + (pattern ? pattern->size() : 0) + message.name().size() +
+               message.value().size());
+  write_array_header(pattern ? 4 : 3, text);
+  write_bulk(pattern ? "pmessage" : "message", text);
+  if (pattern) write_bulk(*pattern, text);
+  write_bulk(message.name(), text);
+  write_bulk(message.value(), text);
+  return text;
+}
+
+}  // namespace
+
+FanOut::FanOut(boost::asio::io_context& context, connect::Backend& backend, Sequence& seen,
+               Shared& shared)
+    : shared_(shared),
+      follower_(std::make_shared<LogFollower>(
+          context, backend, seen, [this](const std::vector<LogFollower::Notice>& notices) {
+            for (const auto& notice : notices) on_notice(notice);
+          })) {}
+
+FanOut::Handle FanOut::subscribe(const kv::Topic& topic, Subscriber& subscriber) {
+  const Handle handle = follower_->subscribe(topic);
+  const bool is_pattern = topic.kind() == kv::Topic::PATTERN;
+  members_[handle] = {&subscriber, is_pattern ? std::optional(topic.name()) : std::nullopt};
+  return handle;
+}
+
+void FanOut::forget(Handle handle) {
+  if (members_.erase(handle) > 0) follower_->unsubscribe(handle);
+}
+
+void FanOut::on_notice(const LogFollower::Notice& notice) {
+  using Kind = LogFollower::Notice::Kind;
+  if (notice.kind == Kind::kMessage) return deliver(notice);
+  for (const Handle handle : notice.handles) {
+    const auto found = members_.find(handle);
+    if (found == members_.end()) continue;
+    if (notice.kind == Kind::kEnded) {
+      found->second.subscriber->on_ended(handle, notice.error);
+    } else {
+      found->second.subscriber->on_confirmed(handle);
+    }
+  }
+}
+
+// The handles of one topic are adjacent.
+void FanOut::deliver(const LogFollower::Notice& notice) {
+  Subscribers& all = shared_.subscribers;
+  std::shared_ptr<const Push> push;
+  std::optional<Bytes> pattern;
+  for (const Handle handle : notice.handles) {
+    const auto found = members_.find(handle);
+    if (found == members_.end()) continue;
+    if (!push || pattern != found->second.pattern) {
+      pattern = found->second.pattern;
+      push = std::make_shared<const Push>(encode_message(notice.message, pattern), all.queued_bytes,
+                                          notice.message.source());
+    }
+    ++all.messages;
+    found->second.subscriber->on_message(handle, push);
+    if (all.queued_bytes > all.max_queued_bytes) drop_slowest();
+  }
+}
+
+// Slow subscribers share their messages, so dropping only one of them might free nothing.
+void FanOut::drop_slowest() {
+  std::size_t most = 0;
+  for (const Subscriber* one : shared_.subscribers.all) most = std::max(most, one->queued_bytes());
+  for (Subscriber* one : shared_.subscribers.all) {
+    if (one->queued_bytes() > most / 2) one->drop_as_slow();
+  }
+}
+
+}  // namespace steward::gateway

@@ -1,0 +1,52 @@
+// Hands the notices of a gateway's one LogFollower to its subscribers, and bounds the memory that
+// they take together. Everything runs on the one thread of the io_context.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <unordered_map>
+#include <vector>
+
+#include "gateway/log_follower.h"
+
+namespace steward::gateway {
+
+class Subscriber;
+struct Shared;
+
+class FanOut {
+ public:
+  using Handle = LogFollower::Handle;
+
+  // All arguments outlive it, and it outlives all subscriptions.
+  FanOut(boost::asio::io_context& context, connect::Backend& backend, Sequence& seen,
+         Shared& shared);
+  FanOut(const FanOut&) = delete;
+  FanOut& operator=(const FanOut&) = delete;
+
+  // The subscriber is told of the handle until it calls forget(), but never from within a method.
+  Handle subscribe(const kv::Topic& topic, Subscriber& subscriber);
+  // Returns whether a confirmation will follow.
+  bool unsubscribe(Handle handle) { return follower_->unsubscribe(handle); }
+  // It also unsubscribes.
+  void forget(Handle handle);
+
+  std::size_t subscriptions() const { return members_.size(); }
+  bool is_idle() const { return follower_->is_idle(); }
+
+ private:
+  struct Member {
+    Subscriber* subscriber;
+    std::optional<Bytes> pattern;
+  };
+
+  void on_notice(const LogFollower::Notice& notice);
+  void deliver(const LogFollower::Notice& notice);
+  void drop_slowest();
+
+  Shared& shared_;
+  std::unordered_map<Handle, Member> members_;
+  std::shared_ptr<LogFollower> follower_;
+};
+
+}  // namespace steward::gateway

@@ -1,0 +1,66 @@
+#include "gateway/password_checker.h"
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "crypto/password_hash.h"
+#include "service/access/access_rule.h"
+
+namespace steward::gateway {
+
+crypto::Digest PasswordChecker::id_of(const Attempt& attempt) const {
+  Bytes hashes;
+  for (const Bytes& hash : attempt.hashes) hashes += hash;
+  return crypto::sha256_parts({key_.view(), attempt.user, hashes, attempt.password});
+}
+
+std::shared_ptr<const PasswordCheck> PasswordChecker::check(Attempt attempt,
+                                                            std::function<void()> on_done) {
+  const crypto::Digest id = id_of(attempt);
+  if (!checks_.contains(id)) {
+    auto fresh = std::make_shared<PasswordCheck>();
+    fresh->id = id;
+    if (checks_.size() - remembered_.size() >= kMostRunning) {
+      fresh->state = PasswordCheck::State::kOverloaded;
+      return fresh;
+    }
+    checks_[id] = std::move(fresh);
+    start(id, std::move(attempt));
+  }
+  const auto& known = checks_.at(id);
+  if (known->state == PasswordCheck::State::kRunning) known->waiters.push_back(std::move(on_done));
+  return known;
+}
+
+void PasswordChecker::start(const crypto::Digest& id, Attempt attempt) {
+  if (!worker_) worker_.emplace(1);
+  auto work = [&context = context_, weak = weak_from_this(), id, attempt = std::move(attempt)] {
+    const auto right = std::ranges::find_if(attempt.hashes, [&attempt](const Bytes& hash) {
+      return crypto::is_password_of(hash, attempt.password);
+    });
+    Bytes credential(right == attempt.hashes.end() ? BytesView() : kv::credential_of(*right));
+    boost::asio::post(context, [weak, id, credential = std::move(credential)] {
+      if (const auto self = weak.lock()) self->finish(id, credential);
+    });
+  };
+  boost::asio::post(*worker_, std::move(work));
+}
+
+void PasswordChecker::finish(const crypto::Digest& id, const Bytes& credential) {
+  const std::shared_ptr<PasswordCheck> done = checks_.at(id);
+  done->state = PasswordCheck::State::kDone;
+  done->credential = credential;
+  if (credential.empty()) {
+    checks_.erase(id);
+  } else {
+    remembered_.push_back(id);
+  }
+  if (remembered_.size() > kMostRemembered) {
+    checks_.erase(remembered_.front());
+    remembered_.pop_front();
+  }
+  for (const auto& on_done : std::exchange(done->waiters, {})) on_done();
+}
+
+}  // namespace steward::gateway

@@ -1,0 +1,58 @@
+// Checks passwords against slow hashes on a thread of its own. Equal attempts share one check, and
+// the latest successful ones are remembered by a keyed digest. Call it on the thread of the
+// io_context, which outlives it. Make it with make_shared.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "crypto/secret.h"
+#include "crypto/sha256.h"
+
+namespace steward::gateway {
+
+struct PasswordCheck {
+  enum class State { kRunning, kDone, kOverloaded };
+
+  crypto::Digest id;
+  State state = State::kRunning;
+  Bytes credential;  // It is empty unless the password is right.
+  std::vector<std::function<void()>> waiters;
+};
+
+class PasswordChecker : public std::enable_shared_from_this<PasswordChecker> {
+ public:
+  static constexpr std::size_t kMostRunning = 128;  // They take some seconds.
+  static constexpr std::size_t kMostRemembered = 4096;
+
+  struct Attempt {
+    Bytes user;
+    Bytes password;
+    std::vector<Bytes> hashes;  // Each has a kv::credential_of().
+  };
+
+  explicit PasswordChecker(boost::asio::io_context& context) : context_(context) {}
+
+  crypto::Digest id_of(const Attempt& attempt) const;
+  // If the check is still running, `on_done` is called when it has ended.
+  std::shared_ptr<const PasswordCheck> check(Attempt attempt, std::function<void()> on_done);
+
+ private:
+  void start(const crypto::Digest& id, Attempt attempt);
+  void finish(const crypto::Digest& id, const Bytes& credential);
+
+  boost::asio::io_context& context_;
+  const crypto::SecretBytes key_ = crypto::SecretBytes::random(32);
+  std::map<crypto::Digest, std::shared_ptr<PasswordCheck>> checks_;  // running or remembered
+  std::deque<crypto::Digest> remembered_;                            // The oldest is first.
+  std::optional<boost::asio::thread_pool> worker_;                   // from the first check on
+};
+
+}  // namespace steward::gateway
