@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,12 +39,48 @@ struct CommandReply {
   std::vector<CommandReply> list = {};
 };
 
+// A change of a watched key. A key that expires is deleted, and kFlushed deletes all keys.
+struct KeyChange {
+  enum class Kind { kPut, kDeleted, kFlushed };
+  Kind kind = Kind::kPut;
+  Bytes key = {};
+  std::optional<Bytes> value = {};  // A kPut lacks it after an APPEND to a long value: use GET.
+  std::uint64_t position = 0;       // A watch that resumes from here gets the changes after this.
+};
+
+class WatchState;
+
+// The handle of Client::watch. Any thread may use or destroy it, also within a callback and after
+// the Client is gone.
+class Watch {
+ public:
+  // It is called on the client's thread, possibly before Client::watch has returned. It must not
+  // throw, block, or destroy the client. An error is its last call.
+  using Callback = std::function<void(Result<KeyChange>)>;
+
+  Watch(Watch&&) noexcept;
+  Watch& operator=(Watch&&) noexcept;  // It cancels the watch that it replaces.
+  ~Watch();                            // It cancels the watch.
+
+  // No callback begins after this. It waits for one that runs on another thread, so do not hold a
+  // lock that the callback takes.
+  void cancel();
+  // The callback has returned for all changes before this position. It also advances while only
+  // other messages are logged, so it stays resumable for longer than that of the last change.
+  std::uint64_t position() const;
+
+ private:
+  friend class Client;
+  explicit Watch(std::shared_ptr<WatchState> state);
+  std::shared_ptr<WatchState> state_;
+};
+
 // Errors of requests:
 //   kUnknown      an update may have been executed, or may be yet: read before repeating it
 //   kUnavailable  nothing was done: the deadline has passed, or over 1,000 requests are under way
 //   kTooLarge     nothing was done: a request has at most 1,984 KiB
 //   kPermission   nothing was done: an operator has disabled this client's key
-//   kBadInput     a command has failed; the message is Redis'
+//   kBadInput     a command has failed; the message is Redis', such as NOPERM under a rule
 // Requests that are under way together have no order. A read sees all that this client was told.
 class Client {
  public:
@@ -56,7 +93,7 @@ class Client {
 
   Client(Client&&) noexcept;  // neither while another thread, or a callback, may use it
   Client& operator=(Client&&) noexcept;
-  ~Client();  // waits until all requests have ended
+  ~Client();  // cancels its watches, and waits until all requests have ended
 
   // For a service of one's own: the payloads of StateMachine::apply and query. The forms without
   // `done` block; within a `done` they fail with kBadInput.
@@ -70,6 +107,21 @@ class Client {
   // it depends on a or b, and stays clean as long as one of them is.
   void command(std::vector<Bytes> words, Done<CommandReply> done);
   Result<CommandReply> command(std::vector<Bytes> words);
+
+  // For the key-value store: reports each change of a key with this prefix once, in the cluster's
+  // order. It blocks until the watch is registered, so a program that reads the keys afterwards
+  // misses no change (examples/configuration). The watch then outlasts outages of the cluster. With
+  // accountability, a change counts as read.
+  //
+  // `from` is a position of an earlier watch of this client's key on this prefix, in any process.
+  // The first two errors can also end a watch:
+  //   kNotFound     changes are lost (LOST): watch without a position, and read the keys again
+  //   kPermission   the key is disabled, or its rule does not allow GET on all of the prefix
+  //   kUnavailable  the deadline has passed
+  //   kBadInput     the prefix exceeds 256 bytes, the key has too many watches, the cluster's
+  //                 version is below 8, or the caller is a callback
+  Result<Watch> watch(Bytes prefix, Watch::Callback callback,
+                      std::optional<std::uint64_t> from = std::nullopt);
 
  private:
   class Impl;

@@ -29,7 +29,7 @@ function(steward_shared name file)
   steward_cold(${target})
 endfunction()
 
-steward_shared(client steward client.cc server.cc)
+steward_shared(client steward client.cc server.cc watches.cc)
 target_link_libraries(steward_public_client PRIVATE steward_process steward_gateway)
 if(STEWARD_SANITIZE)
   # A sanitizer's runtime must be loaded before the C library, so the program has to link it too.

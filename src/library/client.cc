@@ -12,7 +12,9 @@
 #include "crypto/secret.h"
 #include "gateway/packer.h"
 #include "gateway/resp.h"
+#include "library/watches.h"
 #include "process/backend.h"
+#include "service/access/rule_table.h"
 #include "service/audit/provenance.h"
 #include "service/kv/command_table.h"
 #include "service/kv/request_timing.h"
@@ -60,6 +62,7 @@ class Client::Impl {
     if (!backend) return backend.error();
     backend_ = std::move(*backend);
     packer_ = std::make_shared<gateway::Packer>(context_, *backend_, seen_);
+    watches_ = std::make_unique<Watches>(context_, *backend_, seen_, provenance_);
     thread_ = std::thread([this] {
       const auto work = boost::asio::make_work_guard(context_);
       while (open_ > 0) context_.run_one();
@@ -69,7 +72,10 @@ class Client::Impl {
 
   ~Impl() {
     if (!thread_.joinable()) return;
-    boost::asio::post(context_, [this] { --open_; });
+    boost::asio::post(context_, [this] {
+      watches_->cancel_all();
+      --open_;
+    });
     thread_.join();
   }
 
@@ -110,12 +116,15 @@ class Client::Impl {
 
   void command(std::vector<Bytes> words, Done<CommandReply> done) {
     const auto pending = std::make_shared<PendingCommand>(context_, std::move(done));
+    pending->request.set_login(kv::key_only_login());
     kv::Command& command = *pending->request.add_commands();
     for (Bytes& word : words) command.add_args(std::move(word));
     if (const auto problem = kv::check_call(command, Rules::newest()))
       return pending->done(bad_input(*problem));
     attempt(pending);
   }
+
+  Watches& watches() { return *watches_; }
 
  private:
   // A command that may have to be repeated until agreed time has caught up.
@@ -170,6 +179,7 @@ class Client::Impl {
   Sequence seen_ = 0;
   std::shared_ptr<gateway::Packer> packer_;
   audit::Provenance provenance_;
+  std::unique_ptr<Watches> watches_;
   kv::SenderClock clock_{read_u64(crypto::SecretBytes::random(8).view(), 0)};
   std::atomic<std::size_t> open_ = 1;  // requests, and the owner
   std::thread thread_;
@@ -222,6 +232,18 @@ Result<Bytes> Client::query(Bytes payload) {
 
 Result<CommandReply> Client::command(std::vector<Bytes> words) {
   return impl_->wait_for<CommandReply>([&](auto done) { command(std::move(words), done); });
+}
+
+Result<Watch> Client::watch(Bytes prefix, Watch::Callback callback,
+                            std::optional<std::uint64_t> from) {
+  if (!callback) return bad_input("a watch needs a callback");
+  auto state = impl_->wait_for<std::shared_ptr<WatchState>>([&](auto done) {
+    impl_->post([&, done](Impl& impl) {
+      impl.watches().add(std::move(prefix), std::move(callback), from, done);
+    });
+  });
+  if (!state) return state.error();
+  return Watch(std::move(*state));
 }
 
 }  // namespace steward

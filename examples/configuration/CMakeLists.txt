@@ -1,0 +1,6 @@
+cmake_minimum_required(VERSION 3.25)
+project(configuration LANGUAGES CXX)
+find_package(steward REQUIRED)
+
+add_executable(configuration main.cc)
+target_link_libraries(configuration PRIVATE steward::client)
