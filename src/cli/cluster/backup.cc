@@ -79,7 +79,7 @@ class Backup {
     const auto own = OwnRule::ask([this](const Bytes& payload) { return source_(payload, false); },
                                   accountability_);
     if (!own) return own.error();
-    version_of_rules_ = own->version();
+    acl_changes_ = own->version();
     return own->check_reads_everything();
   }
 
@@ -89,11 +89,11 @@ class Backup {
     kv::Request request;
     add_command(request, {"SCAN", cursor, "COUNT", std::to_string(kKeysAtOnce)});
     while (true) {
-      const std::uint64_t before = version_of_rules_;
+      const std::uint64_t before = acl_changes_;
       auto response = ask(request, false);
       if (!response) return response;
       if (Status allowed = check_rule(); !allowed) return allowed.error();
-      if (version_of_rules_ == before) return response;
+      if (acl_changes_ == before) return response;
     }
   }
 
@@ -161,7 +161,7 @@ class Backup {
   const bool accountability_;
   std::FILE* const out_;
   std::uint64_t copied_ = 0;
-  std::uint64_t version_of_rules_ = 0;
+  std::uint64_t acl_changes_ = 0;
 };
 
 struct BackupFlags {

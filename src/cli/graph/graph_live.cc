@@ -163,8 +163,9 @@ int run_mark_user(LiveGraph& live, const GraphLiveFlags& flags, bool withdraw) {
   const std::uint64_t corrupt_before = now->corrupt();
   const auto orders = withdraw ? orders_to_unmark_user(*now, flags.user)
                                : orders_to_mark_user((*own)->chain, flags.user, *from);
-  if (orders.empty()) return process::report({ErrorCode::kNotFound, "this user has no mark"});
-  int exit_code = process::kExitOk;
+  const Status is_all = withdraw ? check_all_marks_listed(*now) : Status();
+  int exit_code = is_all ? process::kExitOk : process::report(is_all.error());
+  if (orders.empty()) return process::report(bad_input("no mark on this user is listed"));
   for (const audit::Order& order : orders) {
     const auto answer = live.order(order);
     if (answer) {

@@ -34,4 +34,12 @@ std::vector<audit::Order> orders_to_unmark_user(const audit::Overview& now,
   return orders;
 }
 
+Status check_all_marks_listed(const audit::Overview& now) {
+  constexpr int kMostListedMarks = 1000;
+  if (now.marks_size() < kMostListedMarks) return {};
+  return bad_input(
+      "the cluster lists only 1000 marks, so some on this user may remain: withdraw those as "
+      "client:NAME/USER");
+}
+
 }  // namespace steward::cli

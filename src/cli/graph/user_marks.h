@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/result.h"
 #include "protocol/epochs/chain.h"
 #include "service/audit/audit.pb.h"
 
@@ -16,5 +17,7 @@ std::vector<audit::Order> orders_to_mark_user(const epochs::Chain& chain, const 
                                               std::uint64_t from);
 std::vector<audit::Order> orders_to_unmark_user(const audit::Overview& now,
                                                 const std::string& user);
+// If it fails, those orders may not be all.
+Status check_all_marks_listed(const audit::Overview& now);
 
 }  // namespace steward::cli
