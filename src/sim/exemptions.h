@@ -211,6 +211,17 @@ inline bool joining_server_may_be_absent(const ClusterConfig& config, bool site_
 // The roles of a lost voter and of a slow holder name the servers of the first configuration.
 inline bool knows_roles(bool draws_changes) { return !draws_changes; }
 
+// A follower of the message log may stall for 25 s, and an abandoned one lapses after about 20 s.
+// Servers report their clocks until then, so such a run has longer to come to rest. That is slow to
+// simulate in a large cluster, whose followers therefore wake up and leave when the load ends.
+// Followers and rules begin only after a restore, because their writers would end it.
+inline constexpr Duration kTimeForFollowersToRest = 50s;
+inline bool waits_for_lapses(const ClusterConfig& config) {
+  std::size_t members = 0;
+  for (const SiteConfig& site : config.sites) members += site.members();
+  return members <= 5;
+}
+
 // A readmission waits for a restore, which the simulated operator cannot move to another site.
 inline bool may_lose_disks(bool restores_snapshot) { return !restores_snapshot; }
 

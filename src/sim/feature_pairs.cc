@@ -97,6 +97,8 @@ std::vector<PairedFeature> paired_features() {
       {"restore of a snapshot", drew_mechanism("the cluster starts from a snapshot")},
       {"restore after earlier use", reached_probe("snapshot restored after earlier updates")},
       {"deadlines", reached_probe("expired key removed")},
+      {"permissions", reached_probe("command refused by a rule")},
+      {"messages", reached_probe("client is told of a signal")},
       {"packs", reached_probe("pack executed")},
       {"reservations", reached_probe("result outgrows its reservation")},
       {"large values", has_large_values},

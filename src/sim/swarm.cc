@@ -127,6 +127,7 @@ class MechanismDraw {
     draw_checkpoint_ambush();
     draw_large_state();
     draw_fast_links();
+    draw_messages();
     draw_admission();
     draw_renewal();
     draw_outages();
@@ -521,6 +522,13 @@ class MechanismDraw {
     run_.world.clocks.corrected_at = 2 * some_moment();
   }
 
+  void draw_messages() {
+    if (!chosen("clients follow messages with changing permissions", 6)) return;
+    run_.world.has_message_users = true;
+    run_.world.workload.other_requests += 16;  // A watch that dies leaves its requests behind.
+    run_.world.has_tiny_log = chosen("a tiny message log", 2);
+  }
+
   // A key has room for one request of each user. Retries exceed that while servers are slow.
   void draw_admission() {
     if (!exemptions::admission_may_be_small(run_.bulk_pause || run_.burst)) return;
@@ -528,7 +536,9 @@ class MechanismDraw {
     const Workload& workload = run_.world.workload;
     const std::size_t frame = replica::Admission::kFrameOverhead + 512 + workload.payload_bytes;
     replica::Admission::Limits limits;
-    limits.source_bytes = frame * workload.users;
+    // A writer has one request, and each of two followers has an update, a read and a wait.
+    const std::uint32_t users = workload.users + (run_.world.has_message_users ? 7 : 0);
+    limits.source_bytes = frame * users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
     // A pack holds the payload twice, and admission wants twice its size.
     const std::size_t room_for_pack =
@@ -537,7 +547,7 @@ class MechanismDraw {
     const bool changes = options_.reconfigure || run_.config.epoch_recovery;
     if (changes) limits.total_bytes += 2 * kMostChangeBytes;
     if (run_.restorer) limits.total_bytes = std::max(limits.total_bytes, kRoomForRestoreStep);
-    limits.open_updates = power_of_two(4) + workload.users / 2;
+    limits.open_updates = power_of_two(4) + users / 2;
     limits.repeats = static_cast<int>(16 * power_of_two(4));
     limits.lease = run_.config.timeouts.client_retry;
     run_.world.admission = limits;

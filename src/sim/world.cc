@@ -6,6 +6,7 @@
 #include "service/audit/store_without_graph.h"
 #include "service/kv/kv_store.h"
 #include "sim/checks/naive_account.h"
+#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -127,6 +128,7 @@ bool World::settle(Duration bound) {
     return !checker_.has_deadlines() && client_pool_.idle() &&
            (!reconfigurer_ || reconfigurer_->is_idle()) && epoch_driver_.servers_are_settled();
   };
+  if (client_pool_.message_users() != nullptr) bound += exemptions::kTimeForFollowersToRest;
   const Duration end = events_.now() + bound;
   while (!is_settled()) {
     if (events_.now() >= end) {

@@ -35,6 +35,8 @@ struct WorldOptions {
   std::uint32_t cores = 0;              // All servers share them. With 0, each has its own.
   std::uint32_t lease_users = 0;        // Each site has this many (sim/workloads/lease_users.h).
   bool has_burst_of_deadlines = false;
+  bool has_message_users = false;  // sim/workloads/message_users.h describes them.
+  bool has_tiny_log = false;
   WallClocks clocks = {};
   // This function receives a readable line for each thing that happens, as it happens.
   std::function<void(Duration at, const std::string& what)> tell;

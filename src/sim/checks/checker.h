@@ -15,6 +15,8 @@
 //   effects        inputs cause no more bytes than is their due (effects.h)
 //   exactly once   what clients are told equals what an own, naive execution of the agreed history
 //                  gives, in which each session's timestamps count once and in order (reference.h)
+//   permissions    exactly what the rules forbid is refused, and it has no effect (naive_store.h)
+//   messages       subscribers see theirs once each and in the agreed order (subscriber_check.h)
 #pragma once
 
 #include <cstdint>
@@ -53,6 +55,7 @@ class Checker {
   void set_accountability(bool is_kept, std::uint32_t epoch) {
     reference_->set_accountability(is_kept, epoch);
   }
+  void compare_with(NaiveStore& model) { reference_->compare_with(model); }
   void count_clocks_as(const ClusterConfig& config) { config_ = config; }  // that of its epoch
 
   // From now on a Byzantine server.

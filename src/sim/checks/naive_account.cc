@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "crypto/sha256.h"
+#include "sim/checks/naive_store.h"
 
 namespace steward::sim {
 namespace {
@@ -18,7 +19,8 @@ std::optional<kv::Request> as_plain(BytesView payload) {
   kv::Request request;
   if (!request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) return {};
   if (request.commands().empty()) {
-    const bool is_order = request.has_new_maxmemory() || request.has_script_order();
+    const bool is_order = request.has_new_maxmemory() || request.has_script_order() ||
+                          request.has_rules_order() || request.has_messages();
     return is_order ? std::optional(request) : std::nullopt;
   }
   const auto& words = request.commands(0).args();
@@ -37,7 +39,7 @@ std::set<Bytes> keys_of(const kv::Request& request, const std::set<Bytes>& names
 
 bool has_written(const kv::Command& command, const kv::Value& reply) {
   const Bytes& name = command.args(0);
-  if (name == "SET") return reply.has_simple();
+  if (name == "SET" || name == "PSETEX") return reply.has_simple();
   if (name == "INCR") return reply.has_integer();
   if (name == "DELIFEQ") return reply.integer() == 1;
   return name == "GETDEL" && reply.has_bulk();
@@ -69,6 +71,31 @@ void NaiveAccount::stop() {
   left_out_.clear();
 }
 
+Bytes NaiveAccount::run_in_store(const Author& author, BytesView payload) {
+  Bytes result = store_->apply_from(author, payload);
+  if (model_ == nullptr) return result;
+  model_->executed(author.client, payload, result, store_->time());
+  model_->log_ends_at(store_->signal(wire::Signal::kMessages));
+  return result;
+}
+
+void NaiveAccount::remove_expired() {
+  if (model_ == nullptr) return store_->remove_expired();
+  for (const auto& one : store_->take_expired(kRemovedEachBatch + store_->earned_removals())) {
+    model_->expired(one.record.key, store_->time());
+    if (is_kept_) name_sources(one.messages, writers_of({one.record.key}));
+  }
+  model_->log_ends_at(store_->signal(wire::Signal::kMessages));
+}
+
+// Sources take room in the log, and so decide what it drops.
+void NaiveAccount::name_sources(audit::Messages messages, const std::set<std::uint64_t>& updates) {
+  audit::Response source;
+  for (const std::uint64_t update : updates) *source.add_read() = dependency(update);
+  source.set_adoptions(adoptions_);
+  store_->set_source(messages, source.SerializeAsString());
+}
+
 Bytes NaiveAccount::apply_plain(const Author& author, const kv::Request& request) {
   was_refused_ = request.can_track();
   if (was_refused_) {
@@ -86,7 +113,7 @@ Bytes NaiveAccount::apply_plain(const Author& author, const kv::Request& request
 
 Bytes NaiveAccount::apply_without_graph(const Author& author, const audit::Request& request) {
   audit::Response response;
-  response.set_service(store_->apply_from(author, request.service()));
+  response.set_service(run_in_store(author, request.service()));
   return response.SerializeAsString();
 }
 
@@ -113,7 +140,7 @@ Bytes NaiveAccount::apply_from(const Author& author, BytesView payload) {
       !plain && request.ParseFromArray(payload.data(), static_cast<int>(payload.size()));
   if (!is_kept_) {
     return is_parsed && request.has_service() ? apply_without_graph(author, request)
-                                              : store_->apply_from(author, payload);
+                                              : run_in_store(author, payload);
   }
   STEWARD_CHECK(is_parsed);
   if (request.has_order()) {
@@ -135,7 +162,7 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   const Effect effect = apply_to_store(author, inner);
   const std::set<std::uint64_t> read = writers_of(effect.reads);
   response.set_service(effect.result);
-  if (effect.writes.empty()) {
+  if (effect.writes.empty() && store_->last_messages().empty()) {
     for (const std::uint64_t update : read) *response.add_read() = dependency(update);
     return;
   }
@@ -157,6 +184,7 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   update.request = inner;
   updates_.push_back(std::move(update));
   for (const Bytes& key : effect.writes) writers_[key] = updates_.size() - 1;
+  name_sources(store_->last_messages(), {updates_.size() - 1});
   *response.mutable_written() = dependency(updates_.size() - 1);
   if (!effect.reads.empty()) *response.add_read() = response.written();
 }
@@ -185,8 +213,10 @@ std::set<std::uint64_t> NaiveAccount::writers_of(const std::set<Bytes>& keys) co
 // The replies show what a command has written, and the store says what a script has touched.
 NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
                                                   const kv::Request& request) {
-  Effect effect{store_->apply_from(author, request.SerializeAsString()),
-                keys_of(request, {"GET", "EXISTS", "INCR", "WATCH", "GETDEL", "DELIFEQ"}),
+  const kv::Request permitted =
+      model_ == nullptr ? request : model_->permitted_part(author.client, request);
+  Effect effect{run_in_store(author, request.SerializeAsString()),
+                keys_of(permitted, {"GET", "EXISTS", "INCR", "WATCH", "GETDEL", "DELIFEQ"}),
                 {}};
   kv::Response response;
   STEWARD_CHECK(response.ParseFromString(effect.result));

@@ -19,6 +19,8 @@
 
 namespace steward::sim {
 
+class NaiveStore;
+
 class NaiveAccount final : public StateMachine, public BatchBudget, public Timed {
  public:
   explicit NaiveAccount(bool is_kept = true) : is_kept_(is_kept) {}
@@ -31,7 +33,7 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
   bool took_long() const override { return !was_refused_ && store_->took_long(); }
   void advance_time(UnixMs now) override { store_->advance_time(now); }
   // A key that expires keeps its last writer.
-  void remove_expired() override { store_->remove_expired(); }
+  void remove_expired() override;
   bool has_deadlines() const override { return store_->has_deadlines(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override {
     return store_->next_expiry(after);
@@ -45,6 +47,7 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
   std::uint64_t size() const override { return store_->size(); }
 
   kv::KvStore& store() { return *store_; }
+  void compare_with(NaiveStore& model) { model_ = &model; }
   bool has_writes() const { return is_kept_ && first_ + updates_.size() > 0; }
 
   bool is_kept() const { return is_kept_; }
@@ -72,6 +75,8 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
   static std::unique_ptr<kv::KvStore> new_store() {
     return std::make_unique<kv::KvStore>(kv::HashKey{});
   }
+  Bytes run_in_store(const Author& author, BytesView payload);
+  void name_sources(audit::Messages messages, const std::set<std::uint64_t>& updates);
   Bytes apply_plain(const Author& author, const kv::Request& request);
   Bytes apply_without_graph(const Author& author, const audit::Request& request);
   void execute(const Author& author, const audit::Request& request, audit::Response& response);
@@ -89,6 +94,7 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
   audit::Dependency dependency(std::uint64_t update) const;
 
   std::unique_ptr<kv::KvStore> store_ = new_store();
+  NaiveStore* model_ = nullptr;
   bool is_kept_;
   bool was_refused_ = false;  // The last request has not reached the store.
   std::uint32_t start_epoch_ = 0;

@@ -57,6 +57,18 @@ void Reference::set_accountability(bool is_kept, std::uint32_t epoch) {
   restore_id_.clear();
 }
 
+// Only the clients of the first epoch get rules.
+void Reference::compare_with(NaiveStore& model) {
+  model_ = &model;
+  ClientNames names;
+  for (std::size_t i = 0; i < keys_->clients.size(); ++i) {
+    names.emplace(keys_->clients[i], keys_->client_name(i));
+  }
+  auto& account = dynamic_cast<NaiveAccount&>(*service_);
+  account.store().name_clients(std::move(names));
+  account.compare_with(model);
+}
+
 void Reference::begin_batch() {
   (void)service_->collect();  // keeps the list of changed pages short
   begin_batch_of(*service_);
@@ -154,6 +166,7 @@ void Reference::restore() {
   if (rules_.has(Feature::kRestoreIntoEmptyStore)) {
     store_in(*service_).continue_after_restore(store_in(*replaced).lasting_state());
   }
+  if (model_ != nullptr) compare_with(*model_);
   restore_id_.clear();
   is_new_ = false;
 }

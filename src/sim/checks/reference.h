@@ -18,6 +18,8 @@
 
 namespace steward::sim {
 
+class NaiveStore;
+
 class Reference {
  public:
   // `service` is fresh, and of the kind that the servers run. A client keeps `most_sessions`.
@@ -27,6 +29,8 @@ class Reference {
   void begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys);
   // The epoch with this number, which is about to begin, keeps the Accountability Graph or not.
   void set_accountability(bool is_kept, std::uint32_t epoch);
+  // The model hears of all that the key-value store executes from now on.
+  void compare_with(NaiveStore& model);
   void begin_batch();
   void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session or
@@ -71,6 +75,7 @@ class Reference {
 
   std::shared_ptr<const crypto::KeyDirectory> keys_;  // of the newest epoch
   std::unique_ptr<StateMachine> service_;
+  NaiveStore* model_ = nullptr;
   const std::size_t most_sessions_;
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;

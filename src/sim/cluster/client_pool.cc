@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/workloads/message_users.h"
+
 namespace steward::sim {
 namespace {
 
@@ -9,6 +11,7 @@ constexpr Duration kBadClientsAfterRestoreBegins = 200ms;
 
 // These clients have generators of their own, so that they do not shift the other draws of a run.
 constexpr std::uint64_t kLeaseSeed = 0x1ea5eULL;
+constexpr std::uint64_t kMessageSeed = 0x3e55a9eULL;
 constexpr std::uint64_t kBadClientSeed = 0xbadc11e27ULL;
 
 }  // namespace
@@ -32,7 +35,13 @@ ClientPool::ClientPool(const Environment& environment, Network& network, const C
   for (const auto& key : env_.keys.bad_clients) {
     add_bad_client(key, options.bad_client_pause, bad.fork());
   }
+  if (!options.has_message_users) return;
+  message_users_ = std::make_unique<MessageUsers>(env_, Random(options.seed ^ kMessageSeed),
+                                                  options.has_tiny_log);
+  for (SiteId site = 0; site < clients_.size(); ++site) message_users_->add(site, clients(site));
 }
+
+ClientPool::~ClientPool() = default;
 
 void ClientPool::add_bad_client(const std::shared_ptr<const crypto::Signer>& key, Duration pause,
                                 Random random) {
@@ -79,6 +88,7 @@ void ClientPool::stop() {
 }
 
 bool ClientPool::idle() const {
+  if (message_users_ && !message_users_->are_idle()) return false;
   return std::ranges::all_of(clients_,
                              [](const auto& one) { return one->is_deceived() || one->idle(); });
 }

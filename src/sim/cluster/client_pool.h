@@ -18,11 +18,14 @@
 
 namespace steward::sim {
 
+class MessageUsers;
+
 class ClientPool {
  public:
   // All references but `options` outlive the pool. No client sends a request before start().
   ClientPool(const Environment& environment, Network& network, const Cluster& cluster,
              const WorldOptions& options);
+  ~ClientPool();
 
   void start();
   // This replaces start(): the users start when an operator of this site has restored a snapshot.
@@ -40,6 +43,7 @@ class ClientPool {
   const std::vector<std::unique_ptr<SiteClients>>& all_clients() const { return clients_; }
   const std::vector<std::unique_ptr<BadClient>>& bad_clients() const { return bad_clients_; }
   const LeaseUsers& lease_users() const { return lease_users_; }
+  const MessageUsers* message_users() const { return message_users_.get(); }  // It may be null.
 
   // The server with this key has started or stopped. A message in flight is lost with its
   // connection.
@@ -64,6 +68,7 @@ class ClientPool {
   LeaseUsers lease_users_;
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
+  std::unique_ptr<MessageUsers> message_users_;
   std::unique_ptr<RestoredStart> restore_;
   bool is_restoring_ = false;
   bool has_stopped_ = false;

@@ -257,8 +257,8 @@ void SiteClients::ask(std::size_t index) {
                                  !user.reading);
   user.packed = workload_.as_gateway && !user.reading && env_.checker.rules().has(Feature::kPacks);
   if (user.packed) {
-    const Bytes read = with_provenance(index, packed_read_payload(user), false);
-    user.payload = wire::pack_of({user.payload, read, user.payload});
+    const Bytes between = with_provenance(index, packed_read_payload(user), false);
+    user.payload = wire::pack_of({user.payload, between, user.payload});
   }
   client::Client& client = clients_[index % clients_.size()];
   user.extra_delay = client.extra_delay();
@@ -329,18 +329,34 @@ Bytes SiteClients::packed_read_payload(const User& user) {
 }
 
 void SiteClients::submit(Bytes payload, Done done, bool packed) {
+  order(std::move(payload), with_result(std::move(done)), packed);
+}
+
+void SiteClients::order(Bytes payload, Completed completed, bool packed) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, true, with_result(std::move(done))};
+  asked_[token] = {payload, true, std::move(completed)};
   client::Output output;
   clients_.front().submit(std::move(payload), token, workload_.deadline, output, packed);
   perform(clients_.front(), std::move(output));
 }
 
 void SiteClients::query(Bytes payload, Done done) {
+  read(std::move(payload), 0, with_result(std::move(done)));
+}
+
+void SiteClients::read(Bytes payload, Sequence min_sequence, Completed completed) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, false, with_result(std::move(done))};
+  asked_[token] = {payload, false, std::move(completed)};
   client::Output output;
-  clients_.front().query(std::move(payload), 0, token, workload_.deadline, output);
+  clients_.front().query(std::move(payload), min_sequence, token, workload_.deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::await_signal(wire::SignalWait wait, Completed completed) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, std::move(completed)};
+  client::Output output;
+  clients_.front().await_signal(wait, token, output);
   perform(clients_.front(), std::move(output));
 }
 

@@ -80,6 +80,10 @@ class SiteClients {
   void restore(Bytes step, Done done);
   using Completed = std::function<void(const client::Completion& completion)>;
   void reconfigure(Bytes step, Completed completed);
+  // The first two are submit() and query() for those who need sequence numbers.
+  void order(Bytes payload, Completed completed, bool packed = false);
+  void read(Bytes payload, Sequence min_sequence, Completed completed);
+  void await_signal(wire::SignalWait wait, Completed completed);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
   // The longest wait of each user since watch_waits. A wait counts for at most `allowance` if the
   // client's own pauses explain the rest: it had asked before, or it had an extra delay.
