@@ -32,7 +32,8 @@ struct Plan {
   int connections;
   int depth;  // requests that each sends at once
   double seconds;
-  double rate;  // requests a second; 0: as they are answered
+  double rate;       // requests a second; 0: as they are answered
+  std::string user;  // Unless it is empty, connections log in as this user, who has no password.
 };
 
 class Load {
@@ -76,9 +77,18 @@ class Load {
     STEWARD_CHECK(::connect(socket, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0);
     const int on = 1;
     ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    if (!plan_.user.empty()) log_in(socket);
     connections_.push_back({socket, (plan_.etcd ? speak_etcd : speak_redis)(plan_.writes)});
     epoll_event event{EPOLLIN, {idle_.emplace_back(&connections_.back())}};
     STEWARD_CHECK(::epoll_ctl(poll_, EPOLL_CTL_ADD, socket, &event) == 0);
+  }
+
+  void log_in(int socket) const {
+    const Bytes request = fmt::format("AUTH {} any\r\n", plan_.user);
+    STEWARD_CHECK(::write(socket, request.data(), request.size()) == std::ssize(request));
+    Bytes reply(5, '\0');
+    STEWARD_CHECK(::recv(socket, reply.data(), reply.size(), MSG_WAITALL) > 0 &&
+                  reply == "+OK\r\n");
   }
 
   void ask() {
@@ -130,14 +140,15 @@ class Load {
 
 int main(int argc, char** argv) {
   const std::vector<std::string> words(argv + 1, argv + argc);
-  if (words.size() != 7) {
-    fmt::print(stderr,
-               "usage: peer_load redis|etcd PORT writes|reads CONNECTIONS DEPTH SECONDS RATE\n");
+  if (words.size() != 7 && words.size() != 8) {
+    fmt::print(
+        stderr,
+        "usage: peer_load redis|etcd PORT writes|reads CONNECTIONS DEPTH SECONDS RATE [USER]\n");
     return 1;
   }
   ::prctl(PR_SET_TIMERSLACK, 1);  // waking late would count against the store
   steward::bench::Load({words[0] == "etcd", std::stoi(words[1]), words[2] == "writes",
                         std::stoi(words[3]), std::stoi(words[4]), std::stod(words[5]),
-                        std::stod(words[6])})
+                        std::stod(words[6]), words.size() == 8 ? words[7] : ""})
       .run();
 }

@@ -1,4 +1,4 @@
-"""`tools/bench cost` and `tools/bench wide`, with etcd and perf only where they are installed. The
+"""`tools/bench cost`, `wide` and `messages`, with etcd and perf only where they are installed. The
 limits are those that hold on a machine of any speed."""
 
 import csv
@@ -36,6 +36,13 @@ class Bench(unittest.TestCase):
             self.assertGreater(float(row["Steward, 256"]), 0, name)
         signatures = rows["Signatures"]
         self.assertLess(float(signatures["Steward, 256"]), float(signatures["Steward, 1"]))
+
+    def test_messages_reach_every_subscriber(self) -> None:
+        """The command fails unless each subscriber receives exactly its messages."""
+        rates = [row for row in self.bench("messages")[1] if row["Figure"].endswith("deliveries/s")]
+        self.assertEqual(len(rates), 3)
+        for row in rates:
+            self.assertGreater(int(row["Steward"].replace(",", "")), 0, row)
 
     def test_wide_makes_every_write_cross_the_links(self) -> None:
         said, rows = self.bench("wide")

@@ -224,6 +224,12 @@ class Cluster:
                     "--port", str(port), *more)
         return port
 
+    def kill_gateway(self, client: str) -> None:
+        """Kills one that start_gateway has started."""
+        process = self._processes.pop(f"gateway-of-{client}")
+        self._signal(process, signal.SIGKILL)
+        process.wait()
+
     def start_dashboard(self) -> int:
         """Returns its port."""
         port: int = free_ports(1)[0]
@@ -278,6 +284,10 @@ class Cluster:
         """What `steward scripts` says."""
         return self._run("scripts", "--keys", str(self.folder(f"client-{client}")),
                          "--client", client, *options, timeout_s=120).stdout
+
+    def set_rule(self, kind: str, name: str, words: str) -> None:
+        """`kind` is "--user" or "--key"."""
+        self._run("acl set", *self._operator(), kind, name, "--", *words.split(), timeout_s=120)
 
     def backup(self, site=0):
         """What `steward backup` writes."""

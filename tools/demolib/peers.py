@@ -24,6 +24,8 @@ HEAD = ["load", "store", "a second", "servers' time for 1,000", "memory", "50 %"
 CSV_HEAD = ["Load, connections", "Store", "Requests/s", "CPU time per 1000 requests", "Memory", "Median",
             "99th percentile", "99.9th percentile"]
 KEYS = 1000  # as in bench/peers/load.cc
+# The load's keys match only the last pattern.
+RULE = "~session:* %R~config:* ~lock:* ~key:* &news:* +@read +@write +@connection -@dangerous"
 
 
 class Load(NamedTuple):
@@ -45,6 +47,7 @@ class Store(NamedTuple):
     protocol: str
     port: int
     servers: list[int]  # their process ids
+    user: str = ""  # as whom the connections log in
 
 
 class Run(NamedTuple):
@@ -130,6 +133,21 @@ def start_steward(stack: ExitStack, directory: str, program: Path) -> Store:
     return start_site(stack, Cluster(program, directory, "paxos", "pbft", sites=1, shaped=False))
 
 
+def start_steward_with_rules(stack: ExitStack, directory: str, program: Path) -> Store:
+    """Both the gateway's key and the user have a rule. The user needs no password, because hashing
+    it for each connection would take longer than a run."""
+    def knows_user(port: int) -> bool:
+        with Redis(HOST, port, PATIENCE_S) as redis:
+            return bool(redis.command("AUTH", "bench", "any") == b"OK")
+
+    cluster = Cluster(program, tempfile.mkdtemp(dir=directory), "paxos", "pbft", sites=1, shaped=False)
+    store = start_site(stack, cluster)._replace(name="Steward with rules", user="bench")
+    cluster.set_rule("--key", f"gateway-{cluster.sites[0]}", RULE)
+    cluster.set_rule("--user", store.user, f"on nopass {RULE}")
+    wait_for_port(store.name, [store.port], knows_user)
+    return store
+
+
 def start_site(stack: ExitStack, cluster: Cluster) -> Store:
     stack.callback(cluster.stop)
     cluster.write_file()
@@ -148,6 +166,8 @@ def run(driver: Path, store: Store, load: Load, seconds: float, rate: float = 0,
     """`under` is a command that runs the load generator."""
     before = sum(map(cpu_seconds_of, store.servers))
     command = [str(word) for word in (driver, store.protocol, store.port, *load, seconds, rate)]
+    if store.user:
+        command.append(store.user)
     done = subprocess.run([*under, *command], capture_output=True, text=True, check=False)
     if done.returncode != 0 or not done.stdout:
         raise ClusterError(f"{store.name} failed at {load.kind}: {done.stderr.strip()}")
@@ -176,10 +196,12 @@ def compare(driver: Path, stores: list[Store], load: Load, seconds: float) -> Co
             for store, one in zip(stores, medians)}
 
 
-def measure(steward: Path, driver: Path, seconds: float) -> dict[Load, Comparison]:
+def measure(steward: Path, driver: Path, seconds: float, with_rules: bool) -> dict[Load, Comparison]:
     with tempfile.TemporaryDirectory(prefix="steward-peers-") as directory, ExitStack() as stack:
         stores = [start_etcd(stack, directory), start_steward(stack, directory, steward),
                   start_redis(stack, directory)]
+        if with_rules:
+            stores.insert(2, start_steward_with_rules(stack, directory, steward))
         for store in stores:
             fill(driver, store)
         results = {load: compare(driver, stores, load, seconds) for load in LOADS}
