@@ -2,6 +2,7 @@
 // server remembers for its clients do not, so its checkpoints differ from those of the others.
 // Only for tests; the product has no such switch.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -9,6 +10,8 @@
 #include "process/options.h"
 #include "process/service_setup.h"
 #include "service/kv/kv.pb.h"
+#include "service/messages/messages.pb.h"
+#include "service/signals.h"
 #include "steward/state_machine.h"
 
 namespace steward {
@@ -38,17 +41,39 @@ void falsify(kv::Value& value) {
   }
 }
 
+// Depending on its position, a page has a forged message, lacks one, is reversed, or claims a loss.
+void falsify(kv::LogPage& page) {
+  auto& deliveries = *page.mutable_deliveries();
+  if (deliveries.empty()) return;
+  switch (page.next() % 4) {
+    case 0:
+      return deliveries[0].mutable_message()->set_value("a lie");
+    case 1:
+      return deliveries.RemoveLast();
+    case 2:
+      return std::reverse(deliveries.pointer_begin(), deliveries.pointer_end());
+    default:
+      return page.set_is_lost(true);
+  }
+}
+
 Bytes falsify(const Bytes& result) {
   kv::Response response;
   if (!response.ParseFromString(result)) return "a lie";
   for (kv::Value& value : *response.mutable_values()) falsify(value);
+  kv::MessagesResponse messages;
+  if (messages.ParseFromString(response.messages()) && messages.has_page()) {
+    falsify(*messages.mutable_page());
+    response.set_messages(messages.SerializeAsString());
+  }
   return response.SerializeAsString();
 }
 
-class Liar final : public StateMachine {
+class Liar final : public StateMachine, public Signals {
  public:
   explicit Liar(std::unique_ptr<StateMachine> honest) : honest_(std::move(honest)) {}
 
+  void set_rules(std::uint32_t rules) override { honest_->set_rules(rules); }
   Bytes apply(BytesView payload) override { return falsify(honest_->apply(payload)); }
   Bytes query(BytesView payload) const override { return falsify(honest_->query(payload)); }
   PageChanges collect() override { return honest_->collect(); }
@@ -59,6 +84,12 @@ class Liar final : public StateMachine {
   std::vector<Records*> records_of_state() override { return honest_->records_of_state(); }
   std::uint64_t unmoved_bytes() const override { return honest_->unmoved_bytes(); }
   void move_to_records(std::uint64_t bytes) override { honest_->move_to_records(bytes); }
+
+  // It announces messages that do not exist.
+  std::uint64_t signal(wire::Signal which) const override {
+    return dynamic_cast<const Signals&>(*honest_).signal(which) +
+           (which == wire::Signal::kMessages ? 1000 : 0);
+  }
 
  private:
   std::unique_ptr<StateMachine> honest_;

@@ -1,0 +1,187 @@
+"""Whoever holds a gateway's key cannot read or write outside the key's rule, by any command. The key
+is used directly, and through its gateway by a user who may do everything."""
+
+import hashlib
+import unittest
+
+from cluster_case import ReplyError, wait_for
+from direct_client import CHANNEL, PATTERN, PREFIX, DirectClient
+from message_case import MessageCase
+
+KEY = "gateway-amsterdam"
+RULE = "~own:* %R~shown:* %W~inbox:* &own:* &__key* +@all"
+SECRET = "7355608123"  # It is a number, so that every command could work on it.
+OUTSIDE = {"hidden:a": SECRET, "inbox:a": SECRET, "shown:a": "5"}
+RELAY = "return(redis.call(unpack(ARGV)))"
+RELAY_SHA = hashlib.sha1(RELAY.encode()).hexdigest()
+COUNTER = "server.permissions: command refused"  # It is exported as state_commands_forbidden.
+REFUSED = "NOPERM this client's key"
+
+# Each command of the gateway needs an example in one of these lists. K stands for a key.
+PROBES = ["exists own:b K", "strlen K", "type K", "watch own:b K"]
+READS = ["get K", "mget own:b K", "getany own:b K", "getrange K 0 -1", "ttl K", "pttl K",
+         "expiretime K", "pexpiretime K", "copy K own:b replace"]
+WRITES = ["set K 1", "setnx K 1", "setex K 900 1", "psetex K 900000 1", "mset own:b 2 K 1",
+          "msetnx own:new 1 K 1", "append K 1", "setrange K 0 1", "del own:b K", "unlink own:b K",
+          "expire K 900", "pexpire K 900000", "expireat K 1", "pexpireat K 1", "persist K",
+          "copy own:b K replace", "rename own:b K", "renamenx own:b K"]
+READS_AND_WRITES = ["set K 1 get", f"set K 1 ifeq {SECRET}", f"delifeq K {SECRET}", "getset K 1",
+                    "getdel K", "getex K ex 900", "incr K", "decr K", "incrby K 0", "decrby K 0",
+                    "incrbyfloat K 0", "rename K own:b", "renamenx K own:new",
+                    f"eval {RELAY} 1 K get K", f"evalsha {RELAY_SHA} 1 K get K"]
+FORBIDDEN = ["flushall", "flushdb async", "publish hidden:news x",
+             "publish __keyspace@0__:hidden:a del"]
+FORBIDDEN_AT_GATEWAY = ["subscribe own:news hidden:news", "psubscribe *",
+                        "config set notify-keyspace-events K"]
+HARMLESS = ["keys *", "scan 0 count 100000", "dbsize", "time", "pubsub channels",
+            f"script exists {RELAY_SHA}", "ping", "echo x", "hello 2", "auth root x", "select 0",
+            "client list", "command count", "config get *", "info everything", "acl list", "multi",
+            "exec", "multi", "discard", "unwatch", "unsubscribe", "punsubscribe", "reset", "quit"]
+WITH_KEYS = PROBES + READS + WRITES + READS_AND_WRITES
+
+
+def with_key(examples, key):
+    return [[key if word == "K" else word for word in example.split()] for example in examples]
+
+
+def names_in(examples):
+    return {example.split()[0] for example in examples}
+
+
+ATTEMPTS = [*with_key(WITH_KEYS, "hidden:a"), *with_key(WITH_KEYS, "hidden:absent"),
+            *with_key(WRITES + READS_AND_WRITES, "shown:a"),
+            *with_key(READS + READS_AND_WRITES, "inbox:a"), *map(str.split, FORBIDDEN)]
+
+
+class ConfinedKey(MessageCase):
+    local = "pbft"
+    sites = 1
+    clients = ("owner",)
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.cluster.scripts("--allow", "all")
+        cls.cluster.set_rule("--key", KEY, RULE)
+        cls.cluster.set_rule("--user", "root", "on nopass ~* &* +@all")
+        cls.owner_port = cls.cluster.start_gateway(0, "owner", "--linearizable")
+
+    def setUp(self):
+        self.owner = self.connect(port=self.owner_port)
+        self.owner.command("FLUSHALL")
+        self.owner.command("SCRIPT", "LOAD", RELAY)
+        for key, value in {**OUTSIDE, "own:b": "1"}.items():
+            self.owner.command("SET", key, value, "EX", 3600)
+        self.before = self.data()
+        self.wait_equal()
+        self.direct = DirectClient(self, KEY)
+        self.gateway = self.login(0, "root", "x")
+
+    def data(self):
+        return {key: self.owner.pipeline([("GET", key), ("PEXPIRETIME", key)])
+                for key in self.owner.command("KEYS", "*")}
+
+    def refusals(self):
+        return [one.counters.get(COUNTER, 0) for one in self.wait_equal().values()]
+
+    def expect_refused(self, attempts, send):
+        for words in attempts:
+            with self.subTest(words):
+                self.expect_error(send(words), REFUSED)
+        self.assertEqual(self.data(), self.before)
+
+    def test_every_command_has_an_example(self):
+        commands = {row[0].decode(): row for row in self.owner.command("COMMAND")}
+        self.assertEqual(set(commands), names_in(WITH_KEYS + FORBIDDEN + FORBIDDEN_AT_GATEWAY + HARMLESS))
+        for name in names_in(HARMLESS):
+            _, _, flags, first_key, *_ = commands[name]
+            self.assertFalse(first_key or {b"write", b"movablekeys"} & set(flags), name)
+
+    def test_the_examples_work_within_the_rule(self):
+        for examples, key in ((WITH_KEYS, "own:a"), (PROBES + READS, "shown:a"), (WRITES, "inbox:a")):
+            for words in with_key(examples, key):
+                for client in (self.direct, self.gateway):
+                    with self.subTest(words, client=type(client).__name__):
+                        _, reply = client.pipeline([("mset", "own:a", "1", "own:b", "1"), words])
+                        self.assertNotIsInstance(reply, ReplyError)
+
+    def test_servers_refuse_and_count_each_command(self):
+        before = self.refusals()
+        self.expect_refused(ATTEMPTS, lambda words: self.direct.pipeline([words])[0])
+        counted = sorted(now - then for now, then in zip(self.refusals(), before))
+        # One server may have fallen behind and taken the state from the others.
+        self.assertGreaterEqual(counted[1], len(ATTEMPTS))
+        self.expect_refused(ATTEMPTS, lambda words: self.direct.pipeline([words], "query")[0])
+        self.expect_refused([*ATTEMPTS, ["notifyevents", "K"]],
+                            lambda words: self.direct.pipeline([words], user="root")[0])
+
+    def test_a_user_does_not_widen_the_rule(self):
+        self.expect_refused([*ATTEMPTS, *map(str.split, FORBIDDEN_AT_GATEWAY)],
+                            lambda words: self.gateway.pipeline([words])[0])
+
+    def test_a_refusal_undoes_its_transaction(self):
+        allowed = ("incr", "own:b")
+
+        def through_gateway(words):
+            *_, queued, executed = self.gateway.pipeline([["multi"], allowed, words, ["exec"]])
+            return executed if queued == b"QUEUED" else queued
+
+        self.expect_refused(ATTEMPTS, lambda words: self.direct.pipeline([allowed, words], atomic=True)[-1])
+        self.expect_refused([words for words in ATTEMPTS if words[0] != "watch"], through_gateway)
+
+    def test_a_refusal_undoes_its_script_and_cannot_be_caught(self):
+        script = "redis.call('incr', 'own:b') return {pcall(redis.pcall, unpack(ARGV))}"
+        barred = {row[0].decode() for row in self.owner.command("COMMAND") if b"noscript" in row[2]}
+        attempts = [["eval", script, "0", *words] for words in ATTEMPTS if words[0] not in barred]
+        self.expect_refused(attempts, lambda words: self.direct.pipeline([words])[0])
+        self.expect_refused(attempts, lambda words: self.gateway.pipeline([words])[0])
+
+    def test_searches_find_only_readable_keys(self):
+        for client in (self.direct, self.gateway):
+            for start in ([], ["eval", RELAY, "0"]):
+                keys, = client.pipeline([[*start, "keys", "*"]])
+                self.assertCountEqual(keys, [b"own:b", b"shown:a"])
+                self.assertEqual(client.pipeline([[*start, "keys", "hidden:a"]]), [[]])
+                cursor, found = None, []
+                while cursor != b"0":
+                    (cursor, more), = client.pipeline([[*start, "scan", cursor or "0", "count", "1"]])
+                    found += more
+                self.assertCountEqual(found, keys)
+
+    def test_the_other_commands_reveal_nothing(self):
+        self.subscribe(self.connect(port=self.owner_port), "hidden:news")
+        self.assertEqual(self.direct.pipeline([("pubsub", "numsub", "hidden:news")]), [[b"hidden:news", 0]])
+        for words in map(str.split, HARMLESS):
+            with self.subTest(words):
+                replies = [self.direct.pipeline([words]), self.gateway.command(*words)]
+                self.assertNotRegex(repr(replies), f"hidden:|inbox:a|{SECRET}")
+        self.assertEqual(self.data(), self.before)
+
+    def test_servers_refuse_subscriptions(self):
+        for topic in ((CHANNEL, "own:news"), (PATTERN, "own:*"), (PREFIX, "shown:")):
+            self.assertIsNone(self.direct.subscribe(*topic))
+        before = sum(self.refusals())
+        topics = [(CHANNEL, "hidden:news"), (PATTERN, "*"), (PATTERN, "own*"), (PATTERN, "[oh]*"),
+                  (PREFIX, ""), (PREFIX, "own"), (PREFIX, "hidden:"), (PREFIX, "inbox:")]
+        self.expect_refused(topics, lambda topic: self.direct.subscribe(*topic))
+        wait_for("they are counted", lambda: sum(self.refusals()) >= before + 3 * len(topics))
+
+    def test_notifications_name_only_readable_keys(self):
+        self.owner.command("CONFIG", "SET", "notify-keyspace-events", "KEA")
+        unconfined = self.connect(port=self.owner_port)
+        for subscriber in (self.gateway, unconfined):
+            self.subscribe(subscriber, "__key*", "psubscribe")
+        for key in OUTSIDE:
+            self.owner.command("DEL", key)
+        for subscriber, keys in ((self.gateway, ["shown:a"]), (unconfined, OUTSIDE)):
+            for key in keys:
+                self.expect_message(subscriber, f"__keyspace@0__:{key}", "del")
+                self.expect_message(subscriber, "__keyevent@0__:del", key)
+
+    def test_the_key_cannot_lift_its_rule(self):
+        self.expect_error(self.direct.remove_rule_of_key(KEY), "^NOPERM only operators")
+        self.expect_refusal(self.direct, "get hidden:a")
+
+
+if __name__ == "__main__":
+    unittest.main()
