@@ -35,7 +35,10 @@ void Publisher::on_write(Write write, BytesView key, BytesView value) {
   switch (write) {
     case Write::kBeforeStore:
       if (map_.has_expired(key)) on_expired(key);
-      if (events_.has('n') && !map_.length(key)) notify('n', "new", key);
+      // Redis deletes the target of these commands first, so it is new in any case.
+      if (events_.has('n') && (!map_.length(key) || has_word("copy rename", command_))) {
+        notify('n', "new", key);
+      }
       return;
     case Write::kPut:
     case Write::kAppend:
