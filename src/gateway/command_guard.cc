@@ -28,11 +28,11 @@ bool CommandGuard::must_wait(const kv::CommandSpec& spec, const kv::Command& com
 
 bool CommandGuard::awaits_rules() {
   if (shared_.permissions.is_current) {
-    awaits_rules_until_.reset();
+    end_of_wait_.reset();
     return false;
   }
-  if (!awaits_rules_until_) awaits_rules_until_ = Clock::now() + kLongestWaitForRules;
-  return Clock::now() < *awaits_rules_until_;
+  if (!end_of_wait_) end_of_wait_ = Clock::now() + kLongestWaitForRules;
+  return Clock::now() < *end_of_wait_;
 }
 
 std::optional<std::string> CommandGuard::check(const kv::CommandSpec& spec,

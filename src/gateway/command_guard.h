@@ -36,7 +36,7 @@ class CommandGuard {
 
   Shared& shared_;
   Session& session_;
-  std::optional<Clock::time_point> awaits_rules_until_;
+  std::optional<Clock::time_point> end_of_wait_;
 };
 
 }  // namespace steward::gateway

@@ -254,6 +254,8 @@ void Connection::take(ParsedCommand parsed) {
 // `local` is null unless the command is a valid local one. Commands on subscriptions are answered
 // outside the rounds, so the two kinds wait for each other.
 bool Connection::must_wait(const kv::CommandSpec* local, const kv::Command& command) {
+  round_closed_ = local != nullptr && needs_answer_first(local->name, request_);
+  if (round_closed_) return true;
   const auto verb = local == nullptr ? std::nullopt : SubscriptionVerb::of(local->name);
   if (!verb || session_.in_transaction) {
     is_held_ =

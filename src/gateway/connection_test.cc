@@ -396,7 +396,10 @@ TEST_F(LockedTest, HelloTakesAPasswordAndAName) {
 
 TEST_F(LockedTest, SettingsDoNotTellThePassword) {
   EXPECT_EQ(say("AUTH new\nCONFIG GET requirepass\n"), "+OK\r\n*0\r\n");
-  EXPECT_EQ(say("CONFIG GET *[^y]\n").find("new"), Bytes::npos);
+  connection_->receive("CONFIG GET *\n");
+  connection_->complete(kv::new_store().query(connection_->advance().value().payload));
+  EXPECT_NE(connection_->output().find("maxclients"), Bytes::npos);
+  EXPECT_EQ(connection_->output().find("new"), Bytes::npos);
 }
 
 // What a client pipelines behind its password is read like that of anybody else.

@@ -9,6 +9,7 @@
 #include "gateway/fan_out.h"
 #include "gateway/measure.h"
 #include "gateway/open_files.h"
+#include "gateway/paced_reads.h"
 #include "gateway/password_checker.h"
 #include "gateway/rules_watch.h"
 #include "net/address_watch.h"
@@ -65,7 +66,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     common_->shared.subscribers.max_queued_bytes = options.max_queued_bytes;
     common_->shared.password_checker = std::make_shared<PasswordChecker>(context);
     common_->shared.fan_out =
-        std::make_shared<FanOut>(context, backend, common_->seen, common_->shared);
+        std::make_shared<FanOut>(context, log_reads_, common_->seen, common_->shared);
     common_->shared.backend_facts = [this] {
       auto facts = common_->backend.facts();
       facts.emplace_back("steward_requests_under_way",
@@ -265,6 +266,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   const std::shared_ptr<Common> common_;
+  PacedReads log_reads_{common_->backend, common_->deliveries};
   std::list<Door> doors_;
   std::unique_ptr<net::AddressWatch> address_watch_;
   std::shared_ptr<RulesWatch> rules_watch_;

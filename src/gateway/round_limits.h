@@ -16,6 +16,13 @@ inline bool ends_watching(std::string_view name) {
 // These may choose another state to read from, so what was asked before them is answered first.
 inline bool may_change_view(std::string_view name) { return name == "select" || name == "reset"; }
 
+// ACL LOG has to show the refusals of the earlier commands, and an earlier CONFIG GET must not show
+// a later CONFIG SET. `name` is that of a local command's row.
+inline bool needs_answer_first(std::string_view name, const kv::Request& earlier) {
+  return (name == "acl|log" && !earlier.commands().empty()) ||
+         (name == "config|set" && earlier.wants_memory());
+}
+
 // What is written after these may be another user's.
 inline bool may_change_user(std::string_view name, const kv::Command& command) {
   return name == "auth" || name == "hello" || name == "reset" ||
