@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "client/connect/backend.h"
 #include "gateway/connection.h"
@@ -14,7 +15,7 @@
 
 namespace steward::test {
 
-// A connection whose requests are answered at once.
+// A connection whose requests are answered at once. It cannot subscribe.
 class LocalConnection {
  public:
   explicit LocalConnection(kv::KvStore& store) : LocalConnection(store, {}) {}
@@ -42,6 +43,7 @@ class LocalConnection {
  private:
   void work(Bytes& replies) {
     do {
+      while (connection_->push()) replies += std::exchange(connection_->output(), {});
       const auto request = connection_->advance();
       replies += std::exchange(connection_->output(), {});
       if (!request) continue;
@@ -66,14 +68,34 @@ class LocalBackend final : public connect::Backend {
 
   void submit(Bytes payload, bool /*packed*/, Callback done) override {
     answer({++sequence_, store_.apply(payload)}, std::move(done));
+    signal();
   }
   void query(Bytes payload, bool /*packed*/, Sequence /*min_sequence*/, Callback done) override {
     answer({sequence_, store_.query(payload)}, std::move(done));
+  }
+  void await_signal(wire::SignalWait wait, Callback done) override {
+    waits_.emplace_back(wait, std::move(done));
+    signal();
   }
   bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override {
     return {{"sequence", std::to_string(sequence_)}};
+  }
+
+  // Call signal() after a change to either of these.
+  kv::KvStore& store() { return store_; }
+  void withhold_rules(bool withholds) { withholds_rules_ = withholds; }
+  void signal() {
+    for (auto& [wait, done] : std::exchange(waits_, {})) {
+      const std::uint64_t value = store_.signal(wait.signal);
+      if (value < wait.at_least ||
+          (withholds_rules_ && wait.signal == wire::Signal::kPermissions)) {
+        waits_.emplace_back(wait, std::move(done));
+      } else {
+        answer({sequence_, wire::encode_signal(value)}, std::move(done));
+      }
+    }
   }
 
  private:
@@ -86,6 +108,8 @@ class LocalBackend final : public connect::Backend {
   boost::asio::io_context& context_;
   kv::KvStore store_ = kv::new_store();
   Sequence sequence_ = 0;
+  std::vector<std::pair<wire::SignalWait, Callback>> waits_;
+  bool withholds_rules_ = false;
 };
 
 }  // namespace steward::test

@@ -101,6 +101,21 @@ TEST_F(TlsGatewayTest, TheSameClientsOverTls) {
   }
 }
 
+// The gateway writes the message while it waits for the subscriber's next command.
+TEST_F(TlsGatewayTest, ASubscriberGetsLongMessagesBetweenItsCommands) {
+  const std::string redis = "redis-cli --no-auth-warning -a sesame -p " + port() + " " + tls();
+  const std::string received = directory_ + "/received";
+  const auto await = [&](const std::string& word) {
+    return "timeout 30 sh -c 'until grep -qs " + word + " " + received + "; do sleep 0.05; done'; ";
+  };
+  shell("(printf 'AUTH sesame\\nSUBSCRIBE a\\n'; " + await("subscribe") +
+        "printf %0500000dend 0 | " + redis + " -x publish a >/dev/null; " + await("end") +
+        "echo QUIT) | timeout 60 openssl s_client -quiet -connect 127.0.0.1:" + port() + " >" +
+        received);
+  EXPECT_TRUE(
+      shell("cat " + received).ends_with("$500003\r\n" + Bytes(500'000, '0') + "end\r\n+OK\r\n"));
+}
+
 // The beginning of a hello that announces more than ever comes.
 constexpr char kHalf[] = "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03";
 

@@ -1,6 +1,7 @@
 #include "redis_server.h"
 
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
@@ -16,19 +17,34 @@
 #include <thread>
 
 namespace steward::test {
+namespace {
+
+template <class Address>
+int connect_to(int family, const Address& address, const timeval& limit) {
+  const int socket = ::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  ::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+  ::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+  if (::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
+    return socket;
+  ::close(socket);
+  return -1;
+}
+
+}  // namespace
 
 RawClient::RawClient(const std::string& unix_path) {
-  socket_ = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   std::strncpy(address.sun_path, unix_path.c_str(), sizeof address.sun_path - 1);
-  const timeval limit{3, 0};
-  ::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-  ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
-  if (::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-    ::close(socket_);
-    socket_ = -1;
-  }
+  socket_ = connect_to(AF_UNIX, address, {3, 0});
+}
+
+RawClient::RawClient(std::uint16_t port) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socket_ = connect_to(AF_INET, address, {15, 0});
 }
 
 RawClient::~RawClient() {
@@ -56,6 +72,15 @@ Bytes RawClient::receive(std::size_t size, BytesView mark) {
 }
 
 Bytes RawClient::receive_all() { return receive(std::numeric_limits<std::size_t>::max(), ""); }
+
+// An unknown command has the same reply for every user and in every mode.
+Bytes RawClient::say(const std::string& lines) {
+  constexpr BytesView kEnd = "-ERR unknown command 'over', with args beginning with: \r\n";
+  send(lines + "\nover\n");
+  Bytes replies = receive(0, kEnd);
+  if (replies.ends_with(kEnd)) replies.resize(replies.size() - kEnd.size());
+  return replies;
+}
 
 RedisServer::RedisServer(const std::string& password) {
   char path[] = "/tmp/steward-redis-XXXXXX";

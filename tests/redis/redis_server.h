@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <string>
 
 #include "common/bytes.h"
@@ -14,6 +15,7 @@ namespace steward::test {
 class RawClient {
  public:
   explicit RawClient(const std::string& unix_path);
+  explicit RawClient(std::uint16_t port);  // on 127.0.0.1
   ~RawClient();
   RawClient(const RawClient&) = delete;
   RawClient& operator=(const RawClient&) = delete;
@@ -24,6 +26,8 @@ class RawClient {
   // Reads at least `size` bytes and until they end with `mark`, or to the end of the stream.
   Bytes receive(std::size_t size, BytesView mark);
   Bytes receive_all();  // to the end of the stream
+  // All that arrives until these lines are answered. They must not leave a transaction open.
+  Bytes say(const std::string& lines);
 
  private:
   int socket_ = -1;

@@ -1,0 +1,198 @@
+// Subscriptions and keyspace notifications, compared with redis-server where both promise the same.
+
+#include <list>
+#include <random>
+
+#include "common/wall_clock.h"
+#include "differential_pair.h"
+#include "twin_fixture.h"
+
+namespace steward::test {
+namespace {
+
+class Messages : public TwinTest {
+ protected:
+  // One subscriber reads nothing while another keeps up.
+  void expect_slow_one_dropped(int messages) {
+    RawClient slow = client();
+    RawClient quick = client();
+    RawClient publisher = client();
+    slow.say("SUBSCRIBE a");
+    quick.say("SUBSCRIBE a");
+    Bytes all;
+    for (int i = 0; i < messages; ++i) {
+      const Bytes value = std::to_string(i) + Bytes(500'000, 'v');
+      publisher.say(encode({"publish", "a", value}));
+      const Bytes message = encode({"message", "a", value});
+      ASSERT_TRUE(quick.receive(message.size(), "") == message);
+      all += message;
+    }
+    const Bytes received = slow.receive_all();
+    const std::size_t end = received.find("v\r\n-LOST ");
+    ASSERT_NE(end, Bytes::npos);
+    EXPECT_TRUE(all.starts_with(received.substr(0, end + 3)));
+    EXPECT_TRUE(
+        has(publisher.say("INFO"), "dropped_subscribers:1\r\nsteward_queued_message_bytes:0\r"));
+    EXPECT_TRUE(has(publisher.say("INFO"), "connected_clients:2\r"));
+  }
+};
+
+TEST_F(Messages, CommandsAreAnsweredAsByRedis) {
+  for (const std::string protocol : {"2", "3"}) {
+    Twin one = twin();
+    Twin other = twin();
+    one.expect_same("HELLO " + protocol);
+    other.expect_same("HELLO " + protocol);
+    for (const char* lines :
+         {"UNSUBSCRIBE", "PUNSUBSCRIBE", "UNSUBSCRIBE x y", "SUBSCRIBE", "PSUBSCRIBE",
+          "SET k v\nSUBSCRIBE a a b\nGET k\nSUBSCRIBE a \"\"", "PING\nPING x\nPING x y",
+          "CLIENT GETNAME\nNOPE\nGET", "MULTI\nEXEC", "PSUBSCRIBE a* [b-c]", "UNSUBSCRIBE a \"\"",
+          "UNSUBSCRIBE\nUNSUBSCRIBE", "PUNSUBSCRIBE a*\nPUNSUBSCRIBE\nGET k",
+          "SUBSCRIBE a\nHELLO 2\nGET k", "RESET\nGET k"}) {
+      one.expect_same(lines);
+      other.expect_same("PUBLISH a 1\nPUBLISH b \"\"\nMULTI\nPUBLISH c 3\nPUBLISH \"\" 4\nEXEC");
+      other.expect_same("PUBSUB NUMSUB a b c\nPUBSUB NUMPAT\nPUBSUB CHANNELS a*");
+      other.expect_same("EVAL \"return redis.call('publish', 'a', 5)\" 0");
+      one.expect_same_messages(lines);
+    }
+    one.expect_same(
+        "PUBSUB\nPUBSUB x\nPUBSUB NUMSUB\nPUBSUB NUMPAT x\nPUBSUB CHANNELS a b\nPUBLISH a");
+    one.expect_same("NOTIFYEVENTS KEA\nCOMMAND INFO notifyevents subscribe punsubscribe publish");
+    one.expect_same("SUBSCRIBE q\nQUIT");
+    other.expect_same("SUBSCRIBE q\n*x\r\n");
+  }
+}
+
+TEST_F(Messages, RandomPipelinesAreAnsweredAsByRedis) {
+  const Words verbs = {"SUBSCRIBE",    "SUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE",
+                       "PUNSUBSCRIBE", "PING",      "INCR"};
+  std::mt19937 random(1);
+  Twin one = twin();
+  Twin other = twin();
+  for (int round = 0; round < 400 && !HasFailure(); ++round) {
+    std::string lines = round == 200 ? "RESET\nHELLO 3\n" : "";
+    for (auto commands = random() % 8; commands > 0; --commands) {
+      lines += verbs[random() % verbs.size()];
+      for (auto names = 1 + random() % 2; names > 0; --names) lines += {' ', "abc"[random() % 3]};
+      lines += '\n';
+    }
+    one.expect_same(lines);
+    other.expect_same("PUBLISH a 1\nPUBLISH b 2\nPUBLISH c 3");
+    one.expect_same_messages(lines);
+  }
+}
+
+TEST_F(Messages, EveryWriteNotifiesAsInRedis) {
+  const std::string writes =
+      "SET a 1;SET a 1;SET a 2 NX;SET a 2 XX GET;SET a 3 EX 900;SET a 4 KEEPTTL;SET a 5;SETNX a 1;"
+      "SETNX b 1;SETEX c 900 1;PSETEX c 900000 2;GETSET c 3;MSET a 1 d 2;MSETNX a 1 e 1;"
+      "MSETNX e 1 f 1;APPEND a 1;APPEND g x;APPEND g '';SETRANGE g 1 y;SETRANGE g 1 '';"
+      "SETRANGE h 2 y;INCR a;INCR g;INCR i;DECR a;INCRBY a 0;DECRBY a 2;INCRBYFLOAT a 0.5;"
+      "EXPIRE a 900;EXPIRE a 900 NX;PEXPIRE a 800000;EXPIREAT a 9000000000;"
+      "PEXPIREAT a 9000000000000;PERSIST a;PERSIST a;GETEX a;GETEX a EX 900;GETEX a PERSIST;"
+      "GETEX a PERSIST;GETEX a PXAT 1;EXPIRE b -1;EXPIRE none 1;EXPIRE c 900;INCR c;APPEND c 1;"
+      "COPY c j;COPY c d;COPY c d REPLACE;RENAME c k;RENAME k k;RENAME k e;RENAMENX e f;"
+      "RENAMENX e l;GETDEL l;GETDEL l;DEL d none f;UNLINK g;MULTI\nSET m 1\nDEL m\nEXEC;"
+      "EVAL \"return redis.call('set', KEYS[1], 1)\" 1 n;FLUSHDB;SET a 1;FLUSHALL";
+  Twin listener = twin();
+  Twin writer = twin();
+  listener.expect_same("PSUBSCRIBE __key*");
+  for (const std::string events : {"KEA", "K$", "Eg", "A", "''", "Kg$n"}) {
+    writer.expect_same("CONFIG GET notify-*\nCONFIG SET notify-keyspace-events " + events +
+                       "\nCONFIG GET notify-*");
+    std::istringstream stream(writes);
+    for (std::string line; std::getline(stream, line, ';');) {
+      writer.expect_same(line + "\nPUBLISH __key end");
+      EXPECT_EQ(listener.ours.receive(0, "\nend\r\n"), listener.redis.say(""))
+          << events << " " << line;
+    }
+  }
+  EXPECT_TRUE(has(writer.ours.say("CONFIG SET notify-keyspace-events Km"), "Invalid event class"));
+  EXPECT_TRUE(
+      has(writer.ours.say("CONFIG SET notify-keyspace-events K steward-read local"), "its own"));
+}
+
+TEST_F(Messages, ExpiryNotifiesAsInRedis) {
+  Twin listener = twin();
+  listener.expect_same("HELLO 3\nCONFIG SET notify-keyspace-events KEx\nPSUBSCRIBE __key*");
+  twin().expect_same("SET lease 1 PX 20");
+  on_gateway_thread([this] {
+    backend_.store().advance_time(wall_clock() + 1000);
+    backend_.store().remove_expired();
+  });
+  const Bytes expected = listener.redis.receive(0, "\nlease\r\n");
+  EXPECT_TRUE(has(expected, "__keyevent@0__:expired"));
+  EXPECT_EQ(listener.ours.receive(expected.size(), ""), expected);
+}
+
+TEST_F(Messages, RefusedCommandsSubscribeToNothing) {
+  RawClient one = client();
+  EXPECT_TRUE(has(one.say("MULTI\nSUBSCRIBE a\nEXEC"), "before or after it\r\n-EXECABORT"));
+  EXPECT_TRUE(has(one.say("SUBSCRIBE a " + Bytes(2000, 'b')), "-ERR channel exceeds"));
+  Words many = {"subscribe"};
+  for (int i = 0; i < 20'000; ++i) many.push_back(std::to_string(i));
+  EXPECT_TRUE(has(one.say(encode(many)), "would exceed 1 MiB"));
+  EXPECT_EQ(one.say("PUBSUB CHANNELS"), "*0\r\n");
+}
+
+TEST_F(Messages, NoMessageOvertakesAConfirmationThatNeedsSeveralRegistrations) {
+  Words many = {"subscribe"};
+  for (int i = 0; i < 10'000; ++i) many.push_back(std::to_string(i));
+  kv::Request publish;
+  kv::Command& command = *publish.add_commands();
+  for (const char* word : {"publish", "0", "early"}) command.add_args(word);
+  // It publishes between any two events, until there is a subscriber.
+  std::function<void()> try_publish = [&] {
+    kv::Response response;
+    response.ParseFromString(backend_.store().apply(publish.SerializeAsString()));
+    backend_.signal();
+    if (response.values(0).integer() == 0) boost::asio::post(context_, try_publish);
+  };
+  on_gateway_thread(try_publish);
+  RawClient one = client();
+  one.send(encode(many));
+  const Bytes end = ":10000\r\n" + encode({"message", "0", "early"});
+  EXPECT_TRUE(one.receive(0, end).ends_with(end));
+}
+
+TEST_F(Messages, ASlowSubscriberIsDroppedAndHoldsNobodyUp) { expect_slow_one_dropped(100); }
+
+class MessagesInLittleMemory : public Messages {
+  gateway::GatewayOptions options() override {
+    gateway::GatewayOptions options = Messages::options();
+    options.max_queued_bytes = 2 << 20;
+    return options;
+  }
+};
+
+TEST_F(MessagesInLittleMemory, TheSlowestSubscriberGoes) { expect_slow_one_dropped(40); }
+
+TEST_F(MessagesInLittleMemory, ABurstWaitsInTheLogAndDropsNobody) {
+  std::list<RawClient> listeners;
+  Bytes burst;
+  const Bytes value(60'000, 'v');  // It fits into a socket's buffer.
+  for (int i = 0; i < 90; ++i) {
+    listeners.emplace_back(gateway_->port()).say("SUBSCRIBE " + std::to_string(i));
+    burst += encode({"publish", std::to_string(i), value});
+  }
+  on_gateway_thread([&] { LocalConnection(backend_.store()).exchange(burst); });
+  for (RawClient& one : listeners) ASSERT_TRUE(has(one.receive(0, "v\r\n"), "v\r\n"));
+}
+
+TEST_F(Messages, AGatewayThatStopsWithdrawsItsSubscriptions) {
+  RawClient one = client();
+  one.say("SUBSCRIBE a b\nPSUBSCRIBE c");
+  EXPECT_TRUE(has(client().say("CLIENT LIST"), "flags=P db=0 sub=2 psub=1 "));
+  boost::asio::post(context_, [this] { gateway_->stop(8s, [this] { context_.stop(); }); });
+  EXPECT_EQ(one.receive_all(), "");
+  thread_.join();
+  EXPECT_EQ(LocalConnection(backend_.store()).exchange("PUBLISH a 1\n"), ":0\r\n");
+}
+
+TEST_F(Messages, AClusterOfVersion7SaysHowToRaiseIt) {
+  on_gateway_thread([this] { backend_.store().set_rules(7); });
+  EXPECT_TRUE(has(client().say("SUBSCRIBE a b\nPING"), "`steward rules --raise`\r\n+PONG"));
+}
+
+}  // namespace
+}  // namespace steward::test
