@@ -114,6 +114,7 @@ class Client {
   // accountability, a change counts as read.
   //
   // `from` is a position of an earlier watch of this client's key on this prefix, in any process.
+  // A key may have 1,024 watches, among which a cancelled one counts for about 20 s.
   // The first two errors can also end a watch:
   //   kNotFound     changes are lost (LOST): watch without a position, and read the keys again
   //   kPermission   the key is disabled, or its rule does not allow GET on all of the prefix

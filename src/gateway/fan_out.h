@@ -26,8 +26,8 @@ class FanOut {
 
   // The subscriber is told of the handle until it calls forget(), but never from within a method.
   Handle subscribe(const kv::Topic& topic, Subscriber& subscriber);
-  // Returns whether a confirmation will follow.
-  bool unsubscribe(Handle handle) { return follower_->unsubscribe(handle); }
+  // Returns whether a confirmation will follow, after the last messages.
+  bool unsubscribe(Handle handle) { return follower_->drain(handle); }
   // It also unsubscribes.
   void forget(Handle handle);
 

@@ -28,6 +28,11 @@ bool LogFollower::unsubscribe(Handle handle) {
   return follower_.unsubscribe(handle);
 }
 
+bool LogFollower::drain(Handle handle) {
+  advance_soon();
+  return follower_.drain(handle);
+}
+
 void LogFollower::advance_soon() {
   if (std::exchange(will_advance_, true)) return;
   boost::asio::post(context_, [weak = weak_from_this()] {

@@ -32,6 +32,7 @@ class LogFollower : public std::enable_shared_from_this<LogFollower> {
   // These are as in kv::Follower. The calls of one event share a registration.
   Handle subscribe(const kv::Topic& topic);
   bool unsubscribe(Handle handle);
+  bool drain(Handle handle);
   std::uint64_t position() const { return follower_.position(); }
   bool is_idle() const { return follower_.is_idle(); }
 

@@ -56,7 +56,8 @@ bool is_in_password_file(const Shared& shared, const Credentials& given) {
 
 bool awaits_password_check(Shared& shared, Session& session, const Credentials& given) {
   PasswordChecker::Attempt attempt{Bytes(given.user), Bytes(given.password),
-                                   hashes_to_try(shared.permissions, given.user)};
+                                   hashes_to_try(shared.permissions, given.user),
+                                   session.address.substr(0, session.address.rfind(':'))};
   auto& check = session.password_check;
   if (attempt.hashes.empty()) {
     check.reset();
@@ -75,13 +76,20 @@ std::optional<std::string_view> log_in(Shared& shared, Session& session, const C
     return "TRYAGAIN the gateway is checking too many passwords: log in again later";
   }
   const bool is_in_file = is_in_password_file(shared, given);
-  if (!shared.permissions.is_known && !is_in_file) return kRulesUnknown;
+  if (!shared.permissions.is_known && !is_in_file) {
+    shared.wrong_passwords.add("an unverified user or password came from " + session.address);
+    return kRulesUnknown;
+  }
   const bool is_default = given.user == kv::kDefaultUser;
   const Bytes credential = check ? check->credential : Bytes();
   const kv::AccessRule* rule = shared.permissions.rule_of(given.user);
   if (rule == nullptr || !kv::allows_login(*rule, credential) ||
       (is_default && rule->nopass() && shared.passwords() != nullptr && !is_in_file)) {
     return refuse_login(shared, session, given);
+  }
+  // The subscriptions would keep the permissions of the previous user.
+  if (session.subscriptions() > 0 && given.user != user_name(session.login)) {
+    return "ERR a connection with subscriptions cannot change its user: unsubscribe first";
   }
   session.login.set_user(is_default ? Bytes() : Bytes(given.user));
   session.login.set_credential(credential);

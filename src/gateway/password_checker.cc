@@ -21,11 +21,13 @@ std::shared_ptr<const PasswordCheck> PasswordChecker::check(Attempt attempt,
   if (!checks_.contains(id)) {
     auto fresh = std::make_shared<PasswordCheck>();
     fresh->id = id;
-    if (checks_.size() - remembered_.size() >= kMostRunning) {
+    fresh->host = attempt.host;
+    if (running_.size() >= kMostRunning || running_.count(attempt.host) >= kMostRunningForHost) {
       fresh->state = PasswordCheck::State::kOverloaded;
       return fresh;
     }
     checks_[id] = std::move(fresh);
+    running_.insert(attempt.host);
     start(id, std::move(attempt));
   }
   const auto& known = checks_.at(id);
@@ -51,6 +53,7 @@ void PasswordChecker::finish(const crypto::Digest& id, const Bytes& credential) 
   const std::shared_ptr<PasswordCheck> done = checks_.at(id);
   done->state = PasswordCheck::State::kDone;
   done->credential = credential;
+  running_.erase(running_.find(done->host));
   if (credential.empty()) {
     checks_.erase(id);
   } else {

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "crypto/secret.h"
@@ -23,6 +24,7 @@ struct PasswordCheck {
 
   crypto::Digest id;
   State state = State::kRunning;
+  Bytes host;
   Bytes credential;  // It is empty unless the password is right.
   std::vector<std::function<void()>> waiters;
 };
@@ -30,12 +32,14 @@ struct PasswordCheck {
 class PasswordChecker : public std::enable_shared_from_this<PasswordChecker> {
  public:
   static constexpr std::size_t kMostRunning = 128;  // They take some seconds.
+  static constexpr std::size_t kMostRunningForHost = kMostRunning / 4;
   static constexpr std::size_t kMostRemembered = 4096;
 
   struct Attempt {
     Bytes user;
     Bytes password;
     std::vector<Bytes> hashes;  // Each has a kv::credential_of().
+    Bytes host;                 // from which it comes
   };
 
   explicit PasswordChecker(boost::asio::io_context& context) : context_(context) {}
@@ -52,7 +56,8 @@ class PasswordChecker : public std::enable_shared_from_this<PasswordChecker> {
   const crypto::SecretBytes key_ = crypto::SecretBytes::random(32);
   std::map<crypto::Digest, std::shared_ptr<PasswordCheck>> checks_;  // running or remembered
   std::deque<crypto::Digest> remembered_;                            // The oldest is first.
-  std::optional<boost::asio::thread_pool> worker_;                   // from the first check on
+  std::multiset<Bytes> running_;                    // the host of each running check
+  std::optional<boost::asio::thread_pool> worker_;  // from the first check on
 };
 
 }  // namespace steward::gateway

@@ -14,8 +14,8 @@ class PasswordCheckerTest : public testing::Test {
  protected:
   using State = PasswordCheck::State;
 
-  std::shared_ptr<const PasswordCheck> check(const Bytes& password) {
-    return checker_->check({"ann", password, {hash_}}, [this] { ++done_; });
+  std::shared_ptr<const PasswordCheck> check(const Bytes& password, std::size_t host = 9) {
+    return checker_->check({"ann", password, {hash_}, std::to_string(host)}, [this] { ++done_; });
   }
   void await(int calls) {
     const auto guard = boost::asio::make_work_guard(context_);
@@ -45,7 +45,10 @@ TEST_F(PasswordCheckerTest, AFullQueueAdmitsOnlyRememberedPasswords) {
   check("right");
   await(1);
   for (std::size_t i = 0; i < PasswordChecker::kMostRunning; ++i) {
-    ASSERT_EQ(check(std::to_string(i))->state, State::kRunning);
+    const std::size_t host = i / PasswordChecker::kMostRunningForHost;
+    ASSERT_EQ(check(std::to_string(i), host)->state, State::kRunning);
+    if (host == 0) continue;
+    ASSERT_EQ(check("more", 0)->state, State::kOverloaded);
   }
   EXPECT_EQ(check("more")->state, State::kOverloaded);
   EXPECT_EQ(check("right")->state, State::kDone);

@@ -115,17 +115,21 @@ void Subscriber::erase_topic(const SubscriptionVerb& verb, const Bytes& name) {
 
 // --- notices
 
+bool Subscriber::is_joining(Handle handle) const {
+  return changing_.contains(handle) && batch_.front().verb.joins;
+}
+
 void Subscriber::on_confirmed(Handle handle) {
   if (awaited_.erase(handle) > 0 && awaited_.empty()) finish_batch();
 }
 
 void Subscriber::on_ended(Handle handle, const std::string& error) {
-  if (!changing_.contains(handle)) {
+  if (!is_joining(handle)) {
     shared_.subscribers.dropped.add("closed the connection of " + session_.address + ": " + error);
     return end(error);
   }
   Change& change = batch_.at(changing_.at(handle));
-  if (change.verb.joins && !change.error) {
+  if (!change.error) {
     change.error = error;
     if (error.starts_with("NOPERM ")) {
       kv::Refusal refusal;
@@ -139,7 +143,7 @@ void Subscriber::on_ended(Handle handle, const std::string& error) {
 
 void Subscriber::on_message(Handle handle, const std::shared_ptr<const Push>& push) {
   if (queued_bytes() + push->weight() > kMaxQueuedBytes) return drop_as_slow();
-  if (!early_.empty() || changing_.contains(handle)) {
+  if (!early_.empty() || is_joining(handle)) {
     early_handles_.push_back(handle);
     return early_.add_message(push);
   }

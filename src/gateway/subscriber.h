@@ -90,6 +90,7 @@ class Subscriber {
   void join(Change& change, const Bytes& name);
   void leave(Change& change, Bytes name);
   void erase_topic(const SubscriptionVerb& verb, const Bytes& name);
+  bool is_joining(Handle handle) const;
   void finish_batch();
   void confirm(const Change& change, Bytes& out);
   void undo(const Change& change, std::set<Handle>& undone);

@@ -37,6 +37,14 @@ class Subscribers(MessageCase):
         for subscriber in (near, again):
             self.expect_message(subscriber, "news", "after")
 
+    def test_one_that_leaves_gets_the_messages_that_were_ordered_before(self):
+        publisher = self.connect(0)
+        for number in range(10):
+            subscriber = self.subscribe(self.connect(2), "last")
+            self.assertEqual(publisher.command("PUBLISH", "last", number), 1)
+            self.assertEqual(subscriber.command("UNSUBSCRIBE"), [b"message", b"last", b"%d" % number])
+            self.wait_subscribers(0, "last", 0)
+
     def test_every_site_hears_once_of_an_expiry(self):
         writer = self.connect(1)
         writer.command("CONFIG", "SET", "notify-keyspace-events", "Ex")

@@ -158,6 +158,14 @@ TEST_F(Acl, TheRuleOfTheKeyBindsLocalCommandsAndMayHideUsers) {
   EXPECT_FALSE(has(one.say("INFO"), "# Keyspace"));
 }
 
+TEST_F(Acl, ASubscriberCannotBecomeAnotherUser) {
+  set_rule("ann", "on >one +@all");
+  RawClient one = client();
+  one.say("HELLO 3\nSUBSCRIBE a");
+  EXPECT_TRUE(has(one.say("AUTH ann one"), "cannot change its user"));
+  EXPECT_TRUE(has(one.say("UNSUBSCRIBE\nAUTH ann one"), "+OK"));
+}
+
 class AclAtStart : public TwinTest {
  protected:
   AclAtStart() { backend_.withhold_rules(true); }

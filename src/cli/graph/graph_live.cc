@@ -19,6 +19,7 @@
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
+#include "service/access/access_rule.h"
 #include "service/audit/account.h"
 #include "service/audit/views.h"
 
@@ -153,6 +154,11 @@ void print_after_marks(const audit::Overview& now) {
 int run_mark_user(LiveGraph& live, const GraphLiveFlags& flags, bool withdraw) {
   if (!audit::is_user_name(flags.user)) {
     return process::report(bad_input("a user's name has up to 64 printable characters"));
+  }
+  if (flags.user == kv::kDefaultUser) {
+    return process::report(
+        bad_input("the graph knows connections of the user 'default' by their CLIENT SETNAME: give "
+                  "that name, or mark their gateway as client:NAME"));
   }
   const auto own = own_client(flags.live.connection);
   if (!own) return process::report(own.error());
@@ -490,7 +496,8 @@ void add_graph_mark(process::Verb graph, int& exit_code) {
   const process::Option user =
       add_user_option(mark, flags->user,
                       "Mark the updates of this user at every client key that the cluster\n"
-                      "has or has had");
+                      "has or has had. Updates from before a restore are of other keys:\n"
+                      "mark those as client:HEX/USER");
   mark.add_option("--from", flags->from, "Mark the user only from this N or KEY on")
       .not_empty()
       .needs(user);

@@ -1,7 +1,5 @@
 #include "service/access/permit.h"
 
-#include <algorithm>
-
 #include "service/kv/command_table.h"
 #include "service/kv/glob.h"
 #include "service/kv/set_options.h"
@@ -20,6 +18,10 @@ Refusal refusal_of(Refusal::Reason reason, BytesView object, bool by_client) {
   refusal.set_object(Bytes(object.substr(0, kMaxObjectBytes)));
   refusal.set_by_client(by_client);
   return refusal;
+}
+
+std::uint64_t price_of_match(BytesView glob, BytesView name) {
+  return 16 + bytes_after_star(glob) * name.size();
 }
 
 bool set_reveals_value(const Command& command) {
@@ -141,16 +143,20 @@ bool Permit::may_write_everything() const {
   return !check_command("set", "write string slow") && !check_prefix("", {.write = true});
 }
 
-std::uint64_t Permit::price_of_check(BytesView name) const {
-  constexpr std::uint64_t kPerPattern = 16;
+std::uint64_t Permit::price_of_key(BytesView key) const {
   std::uint64_t price = 0;
-  const auto add = [&](BytesView glob) {
-    price += kPerPattern + (has_inner_star(glob) ? 4 * name.size() : 0);
-  };
   for (const AccessRule* rule : {client_, user_}) {
     if (rule == nullptr) continue;
-    for (const KeyPattern& pattern : rule->keys()) add(pattern.glob());
-    std::ranges::for_each(rule->channels(), add);
+    for (const KeyPattern& pattern : rule->keys()) price += price_of_match(pattern.glob(), key);
+  }
+  return price;
+}
+
+std::uint64_t Permit::price_of_channel(BytesView channel) const {
+  std::uint64_t price = 0;
+  for (const AccessRule* rule : {client_, user_}) {
+    if (rule == nullptr) continue;
+    for (const Bytes& glob : rule->channels()) price += price_of_match(glob, channel);
   }
   return price;
 }

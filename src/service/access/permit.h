@@ -39,7 +39,8 @@ class Permit {
   bool may_write_everything() const;
 
   // The work of checking one key or channel, in the units of request_runner.h.
-  std::uint64_t price_of_check(BytesView name) const;
+  std::uint64_t price_of_key(BytesView key) const;
+  std::uint64_t price_of_channel(BytesView channel) const;
 
  private:
   template <class Allows>

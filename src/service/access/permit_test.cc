@@ -159,7 +159,7 @@ TEST_F(Permissions, ABadOrderChangesNothing) {
     EXPECT_FALSE(send("operator", editing_rule(true, "gateway", "~* " + word)).has_rules()) << word;
   }
   EXPECT_FALSE(send("operator", editing_rule(false, "ann", "#abc")).has_rules());
-  const std::string costly = "~*1 ~*2 ~*3 ~*4 ~*5 ~*6 ~*7 ~*8 ~*9";
+  const std::string costly = "~*" + Bytes(64, '?') + " &*" + Bytes(65, '?');
   EXPECT_FALSE(send("operator", editing_rule(false, "ann", costly)).has_rules());
   EXPECT_EQ(run("gateway", "GET secret"), "NOPERM");
   EXPECT_EQ(store_.signal(wire::Signal::kPermissions), 1U);

@@ -9,9 +9,9 @@
 namespace steward::kv {
 namespace {
 
-const AccessRule* rule_in(const RuleTable::ByName& rules, BytesView name) {
-  const auto found = rules.find(name);
-  return found == rules.end() ? nullptr : &found->second;
+const AccessRule* rule_in(const RuleTable::ByName& all, BytesView name) {
+  const auto found = all.find(name);
+  return found == all.end() ? nullptr : &found->second;
 }
 
 // The Accountability Graph can tell such users apart, and none of its own names is one.
@@ -24,14 +24,16 @@ bool is_name_of_rule(BytesView name) {
 // Plain commands have no budget of work, so the check of each key has to be cheap.
 Status check_size(const AccessRule& rule) {
   constexpr int kMostPatterns = 64;
-  constexpr int kMostWithInnerStar = 8;
+  constexpr std::size_t kMostBytesAfterStars = 128;
   if (rule.ByteSizeLong() > kMaxRuleBytes) return bad_input("a rule has at most 8 KiB");
-  if (std::max(rule.keys_size(), rule.channels_size()) > kMostPatterns ||
-      std::ranges::count_if(rule.keys(), has_inner_star, &KeyPattern::glob) > kMostWithInnerStar ||
-      std::ranges::count_if(rule.channels(), has_inner_star) > kMostWithInnerStar) {
-    return bad_input(
-        "a rule has at most 64 patterns of keys and 64 of channels, and 8 of each may have a star "
-        "before their end");
+  if (std::max(rule.keys_size(), rule.channels_size()) > kMostPatterns) {
+    return bad_input("a rule has at most 64 patterns of keys and 64 of channels");
+  }
+  std::size_t costly = 0;
+  for (const KeyPattern& pattern : rule.keys()) costly += bytes_after_star(pattern.glob());
+  for (const Bytes& glob : rule.channels()) costly += bytes_after_star(glob);
+  if (costly > kMostBytesAfterStars) {
+    return bad_input("at most 128 bytes of a rule's patterns may follow a star: use prefixes");
   }
   return {};
 }

@@ -91,13 +91,15 @@ TEST_F(GuardedGraph, AScriptThatMayRunOnlyByItsDigestStaysInTheHistory) {
   EXPECT_EQ(read(ann_, "own:a", VIEW_CLEAN), "1");
 }
 
-TEST_F(GuardedGraph, AnAdoptionRepeatsNoExpiryAndNoWatchResumesAcrossIt) {
+TEST_F(GuardedGraph, AnAdoptionTellsOfEachExpiryOnceAndNoWatchResumesAcrossIt) {
   const auto expired = follower_.subscribe(kv::Topic::CHANNEL, "__keyevent@0__:expired");
   follower_.run(*service_);
   kv::TestFollower watch{"watcher"};
   watch.subscribe(kv::Topic::PREFIX, "");
   run(ann_, {"NOTIFYEVENTS", "Ex"});
-  run(ann_, {"SET", "job", "1", "PX", "5"});
+  constexpr std::size_t kJobs = kRemovedEachBatch + 100;
+  for (std::size_t i = 0; i < kJobs; ++i) run(ann_, {"SET", std::to_string(i), "1", "PX", "5"});
+  service_->begin_batch();
   service_->advance_time(2000);
   service_->remove_expired();
   regenerate_without_junk();
@@ -105,8 +107,9 @@ TEST_F(GuardedGraph, AnAdoptionRepeatsNoExpiryAndNoWatchResumesAcrossIt) {
   const std::uint64_t position = watch.core.position();
   ASSERT_FALSE(adopt(regenerated()).has_error());
   service_->remove_expired();
+  service_->remove_expired();
   follower_.run(*service_);
-  EXPECT_EQ(follower_.seen[expired].size(), 1U);
+  EXPECT_EQ(follower_.seen[expired].size(), kJobs);
   watch.run(*service_);
   EXPECT_EQ(watch.core.position(), position);
 }

@@ -69,4 +69,17 @@ std::vector<Bytes> Deadlines::expired(UnixMs now, std::size_t most) const {
   return keys;
 }
 
+std::uint64_t Deadlines::rank_of(RecordKey key) const {
+  return in_index(key, of(key).value_or(0)).position;
+}
+
+std::uint64_t Deadlines::lowest_rank(UnixMs now) const {
+  std::uint64_t lowest = first_position_at(now);
+  index_.scan(0, [&lowest](RecordKey key) {
+    lowest = std::min(lowest, key.position);
+    return false;
+  });
+  return lowest;
+}
+
 }  // namespace steward::kv

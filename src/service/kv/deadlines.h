@@ -25,6 +25,10 @@ class Deadlines {
   std::optional<UnixMs> next_expiry(UnixMs after) const;
   // The keys that have expired first.
   std::vector<Bytes> expired(UnixMs now, std::size_t most) const;
+  // Keys are removed in the order of their ranks. No key that is left or may come has a lower one
+  // than lowest_rank().
+  std::uint64_t rank_of(RecordKey key) const;
+  std::uint64_t lowest_rank(UnixMs now) const;
 
   Records& attributes() { return attributes_; }
   Records& index() { return index_; }

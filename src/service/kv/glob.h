@@ -16,9 +16,10 @@ inline std::string_view literal_prefix(std::string_view pattern) {
   return pattern.substr(0, pattern.find_first_of("*?[\\"));
 }
 
-// Without one, the work of matching does not grow with the text.
-inline bool has_inner_star(std::string_view pattern) {
-  return pattern.substr(0, pattern.size() - 1).find('*') != std::string_view::npos;
+// Only these bytes of the pattern may be compared again for each byte of the text.
+inline std::size_t bytes_after_star(std::string_view pattern) {
+  const std::size_t star = pattern.find('*');
+  return star == std::string_view::npos ? 0 : pattern.size() - star - 1;
 }
 
 // As glob_match for many texts, each in |text| x |pattern| / 64 steps: all ways to match go on at

@@ -17,8 +17,8 @@ namespace {
 
 constexpr PageKey kScriptsPage = Keyspace::kPages;
 constexpr PageKey kSendersPage = kScriptsPage + 1;
-constexpr PageKey kRulesPage = kSendersPage + 1;
-constexpr PageKey kBrokerPages = kRulesPage + 1;
+constexpr PageKey kAccessPage = kSendersPage + 1;
+constexpr PageKey kBrokerPages = kAccessPage + 1;
 constexpr std::uint64_t kPricePerMessage = 1024;  // It is part of Feature::kMessageLog.
 constexpr std::string_view kMalformed = "ERR malformed request";
 // It is part of Feature::kPromptRemoval. One would keep a backlog from growing, and two shrink it.
@@ -409,7 +409,9 @@ void KvStore::continue_from(const TraceableService& live) {
   names_ = store.names_;
   refusals_ = store.refusals_;
   broker_ = store.broker_;
-  if (rules_.has(Feature::kMessageLog)) broker_->note_adoption(map_.time());
+  if (rules_.has(Feature::kMessageLog)) {
+    broker_->note_adoption(store.map_.deadlines().lowest_rank(map_.time()));
+  }
 }
 
 void KvStore::use_records(const Records& empty) {
@@ -439,7 +441,7 @@ PageChanges KvStore::collect() {
   PageChanges changes = map_.collect();
   if (scripts_.take_change()) changes[kScriptsPage] = scripts_.page();
   if (senders_.take_change()) changes[kSendersPage] = senders_.page();
-  if (access_.take_change()) changes[kRulesPage] = access_.page();
+  if (access_.take_change()) changes[kAccessPage] = access_.page();
   if (!broker_) return changes;
   for (auto& [key, content] : broker_->collect()) changes[kBrokerPages + key] = std::move(content);
   return changes;
@@ -453,7 +455,7 @@ bool KvStore::load_later_pages(const Pages& pages) {
     if (key == kScriptsPage) return scripts_.load(page);
     if (key == kSendersPage) return senders_.load(page);
     if (!rules_.has(Feature::kPermissions)) return !page && key <= kBrokerPages;
-    if (key == kRulesPage) return access_.load(page);
+    if (key == kAccessPage) return access_.load(page);
     return key - kBrokerPages < Broker::kPages && broker_->load(key - kBrokerPages, page);
   });
 }

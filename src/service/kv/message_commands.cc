@@ -41,7 +41,7 @@ void list_channels(const Call& call, BytesView pattern, Value& reply) {
   std::size_t bytes = 0;
   for (const BytesView channel : call.setting.broker->topics().channels(call.work)) {
     if (bytes > call.reply_budget) return;
-    call.work += (2 + pattern.size() / 64) * channel.size() + permit.price_of_check(channel);
+    call.work += (2 + pattern.size() / 64) * channel.size() + permit.price_of_channel(channel);
     if (!permit.may_use_channel(channel) || !glob.matches(channel)) continue;
     names.add_values()->set_bulk(Bytes(channel));
     bytes += channel.size();

@@ -149,7 +149,7 @@ class ScriptCommands {
   void execute(const CommandSpec& spec, const Call& call, Value& reply) {
     call.work += price_of_keys(spec, call.command);
     for_each_key(spec, call.command,
-                 [&](const Bytes& key) { call.work += setting_.permit.price_of_check(key); });
+                 [&](const Bytes& key) { call.work += setting_.permit.price_of_key(key); });
     if (!can_pay(spec, call)) return;
     if (setting_.publisher != nullptr) setting_.publisher->begin_command(spec.name);
     const std::uint64_t changes = map_.changes();

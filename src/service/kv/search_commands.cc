@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
@@ -25,9 +26,11 @@ namespace {
 // One call of SCAN returns no more keys than this many bytes hold, or one bucket.
 constexpr std::size_t kScanBytes = 256 << 10;
 
-// If a rule hides keys, one SCAN pays for so many, and covers the positions that hold half as many
-// on average. Neither its cursor nor its cost then tells where a hidden key lies, and so its hash.
+// If a rule hides keys, one SCAN pays for so many, and covers the positions that hold at most half
+// as many on average. Neither its cursor nor its cost then tells where a hidden key lies, and so
+// its hash.
 constexpr std::uint64_t kKeysOfFilteredScan = 2048;
+constexpr std::size_t kUsualKeyBytes = 32;  // Far longer keys are charged for separately.
 
 bool hides_some(const AccessRule* rule) {
   return rule != nullptr && !allows_prefix(*rule, "", {.read = true});
@@ -52,8 +55,8 @@ class Search {
 
   bool hides_keys() const { return hides_keys_; }
   bool may_see(BytesView key) const { return !hides_keys_ || permit_.may_read(key); }
-  void charge_for_checks(std::uint64_t keys, BytesView longest) {
-    if (hides_keys_) work_ += keys * (per_key_ + permit_.price_of_check(longest));
+  void charge_for_checks(std::uint64_t keys, BytesView name) {
+    if (hides_keys_) work_ += keys * (per_key_ + permit_.price_of_key(name));
   }
 
   bool finds(BytesView key) {
@@ -137,8 +140,13 @@ std::optional<std::uint64_t> position_of(const Keyspace& map, std::uint64_t curs
 // Returns the cursor at which it ends at the latest, or 0.
 std::uint64_t end_of_filtered_scan(const Keyspace& map, std::uint64_t from) {
   if (map.size() <= kKeysOfFilteredScan) return 0;
-  const std::uint64_t span = UINT64_MAX / map.size() * (kKeysOfFilteredScan / 2);
-  return span > UINT64_MAX - from ? 0 : cursor_at(from + span);
+  // Servers that are a few writes apart have to give the same answer.
+  const std::uint64_t span = UINT64_MAX / std::bit_ceil(map.size()) * (kKeysOfFilteredScan / 2);
+  if (span > UINT64_MAX - from) return 0;
+  if (map.unmoved_bytes() == 0) return cursor_at(from + span);
+  // A bucket is visited whole.
+  const std::uint64_t bucket = ((from + span) >> Keyspace::kBucketShift) + 1;
+  return bucket == Keyspace::kBuckets ? 0 : cursor_at(bucket << Keyspace::kBucketShift);
 }
 
 // Keys never change their position, and those of one cursor are returned together, so a full
@@ -165,6 +173,7 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   std::uint64_t goes_on_at = end;
   const auto visit = [&](RecordKey key) {
     if (end != 0 && cursor_at(key.position) >= end) return false;
+    if (key.name.size() > 4 * kUsualKeyBytes) search.charge_for_checks(1, key.name);
     const bool is_visible = search.may_see(key.name);
     const bool is_crowded = search.hides_keys() && ++visited > kKeysOfFilteredScan;
     if ((is_crowded || (is_visible && enough())) && cursor_at(key.position) != cursor_at(last)) {
@@ -180,8 +189,7 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
     return true;
   };
   if (from) map.scan(*from, visit);
-  search.charge_for_checks(std::min(map.size(), kKeysOfFilteredScan),
-                           Bytes(limits::kMaxKeyBytes, 0));
+  search.charge_for_checks(std::min(map.size(), kKeysOfFilteredScan), Bytes(kUsualKeyBytes, 0));
   if (!map.uses_records() && enough())
     goes_on_at = ((last >> Keyspace::kBucketShift) + 1) % Keyspace::kBuckets;
   next.set_bulk(std::to_string(goes_on_at));

@@ -47,6 +47,14 @@ std::optional<std::string> why_forbidden(const Topic& topic, const Broker::Calle
   return error_of(*refusal);
 }
 
+bool begins_watch(const Registration& registration, const Broker::Caller& caller) {
+  return std::ranges::any_of(registration.changes(), [&caller](const Subscription& one) {
+    const Topic& topic = one.topic();
+    return topic.kind() == Topic::PREFIX && !check_topic(topic) &&
+           !caller.rules.permit(caller.client, topic.login()).check(topic);
+  });
+}
+
 // Unknown fields of a client's message must not enter the state.
 Topic canonical(const Topic& given) {
   Topic topic;
@@ -99,6 +107,10 @@ Registered Broker::open(const Registration& registration, const Caller& caller) 
                                caller.work);
     if (!is_held) return refuse_all(registration, kCannotResume);
     probe<"watch resumes from a position">();
+  } else if (begins_watch(registration, caller)) {
+    // An earlier watch may have ended at the present position, and writes since were not logged.
+    announce(Message::MARKER);
+    position = log_.end();
   }
   head_.set_serials(head_.serials() + 1);
   FollowerPage head;
@@ -138,8 +150,9 @@ std::optional<std::string> Broker::change(Slot slot, const Subscription& wanted,
   Subscription next = known == own.end() ? Subscription() : known->second;
   next.set_id(wanted.id());
   next.set_subscribers(wanted.subscribers());
-  if (wanted.subscribers() > 0 && next.is_revoked()) return std::string(kSubscriptionRevoked);
-  if (wanted.subscribers() > 0 && known == own.end()) {
+  next.set_is_kept(wanted.is_kept());
+  if (is_wanted(wanted) && next.is_revoked()) return std::string(kSubscriptionRevoked);
+  if (is_wanted(wanted) && known == own.end()) {
     if (auto error = why_forbidden(wanted.topic(), caller)) return error;
     *next.mutable_topic() = canonical(wanted.topic());
     next.set_since(position);
@@ -156,7 +169,7 @@ Registered Broker::answer_again(Slot slot, const Registration& registration,
   answer.set_serial(entry.head.name().serial());
   answer.set_position(entry.head.revised_at());
   for (const Subscription& wanted : registration.changes()) {
-    if (wanted.subscribers() == 0) continue;
+    if (!is_wanted(wanted)) continue;
     if (entry.revoked.contains(wanted.id())) {
       refuse(wanted, kSubscriptionRevoked, answer);
     } else if (!entry.subscriptions.contains(wanted.id())) {
@@ -188,7 +201,7 @@ void Broker::revoke_forbidden(const RuleTable& rules) {
     subscription.set_is_revoked(true);
     followers_.put(slot, subscription);
   }
-  if (!forbidden.empty()) announce(Message::REVOCATION);
+  if (!forbidden.empty()) announce(Message::MARKER);
 }
 
 std::optional<UnixMs> Broker::next_sweep() const {
@@ -225,8 +238,8 @@ void Broker::announce(Message::Kind kind) {
   append({&message, 1});
 }
 
-void Broker::note_adoption(UnixMs now) {
-  head_.set_adopted_at_ms(now);
+void Broker::note_adoption(std::uint64_t lowest_rank) {
+  head_.set_removed_before(std::max(removed_before(), lowest_rank));
   if (topics().has_prefixes()) announce(Message::REPLACED);
 }
 
@@ -266,7 +279,7 @@ void Broker::deliver(Slot slot, std::uint64_t position, const Caller& caller, Lo
     const auto [known, is_new] = readers.try_emplace({login.key_only(), user});
     if (!is_new) return known->second;
     const Permit permit = caller.rules.permit(caller.client, login);
-    caller.work += permit.price_of_check(message.key());
+    caller.work += permit.price_of_key(message.key());
     return known->second = permit.may_read(message.key());
   };
   Delivery delivery;

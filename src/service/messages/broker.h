@@ -38,9 +38,9 @@ class Broker {
   const TopicIndex& topics() const { return followers_.index(); }
   std::uint64_t end() const { return log_.end(); }
   void append(std::span<const Message> messages);
-  // A regenerated state has replaced the keys.
-  void note_adoption(UnixMs now);
-  UnixMs adopted_at() const { return head_.adopted_at_ms(); }
+  // A regenerated state has replaced the keys, whose Deadlines::lowest_rank is given.
+  void note_adoption(std::uint64_t lowest_rank);
+  std::uint64_t removed_before() const { return head_.removed_before(); }
   // Sets Message.source in the entries from `first` and before `end`.
   void set_source(std::uint64_t first, std::uint64_t end, BytesView source);
 

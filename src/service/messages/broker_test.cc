@@ -94,6 +94,20 @@ TEST_F(Messages, ASubscriberWhoseAnswerIsLostMissesNothing) {
   EXPECT_EQ(run("gateway", "PUBSUB NUMSUB a"), "a 2");
 }
 
+TEST_F(Messages, ASubscriberThatLeavesGetsExactlyTheMessagesThatCountedIt) {
+  const auto handle = subscribe(Topic::CHANNEL, "a");
+  EXPECT_EQ(run("gateway", "PUBLISH a 1"), "1");
+  follower_.core.drain(handle);
+  Bytes answer;
+  follower_.run(store_, &answer);
+  restart();
+  EXPECT_EQ(run("gateway", "PUBLISH a 2"), "0");
+  follower_.core.on_result(Follower::Request::Kind::kUpdate, answer, 0);
+  EXPECT_EQ(seen(handle), Lines{"a=1"});
+  EXPECT_TRUE(follower_.core.is_idle());
+  EXPECT_FALSE(store_.has_deadlines());
+}
+
 TEST_F(Messages, WhatIsUndonePublishesNothing) {
   set_rule(true, "gateway", "+@all &* ~a*");
   const auto channel = subscribe(Topic::CHANNEL, "a");
@@ -163,6 +177,15 @@ TEST_F(Messages, AWatchResumesOnlyWhereAllItsChangesWereLogged) {
   overflow_log("SET ab 2");
   EXPECT_EQ(resumed("gateway", "ab", position), Lines{"LOST"});
   EXPECT_EQ(seen(handle), Lines{"LOST"});
+}
+
+TEST_F(Messages, ALaterWatchDoesNotVouchForAnEarlierPosition) {
+  follower_.core.unsubscribe(subscribe(Topic::PREFIX, "a"));
+  follower_.run(store_);
+  const std::uint64_t position = follower_.core.position();
+  write({"SET a unlogged"});
+  subscribe(Topic::PREFIX, "a");
+  EXPECT_EQ(resumed("gateway", "a", position), Lines{"LOST"});
 }
 
 TEST_F(Messages, ARestoreEndsAllSubscriptions) {

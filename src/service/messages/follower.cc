@@ -17,7 +17,7 @@ constexpr std::string_view kStateReplaced =
     "LOST an operator has adopted a regenerated state: read the state again";
 
 // One page causes at most about so many pairs of a message and a subscriber.
-constexpr std::uint64_t kMostReceipts = 1 << 20;
+constexpr std::uint64_t kMostReceipts = 1 << 18;
 
 Bytes payload_of(const MessagesRequest& inner) {
   kv::Request request;
@@ -83,11 +83,23 @@ bool Follower::unsubscribe(Handle handle) {
   return true;
 }
 
+bool Follower::drain(Handle handle) {
+  if (!by_handle_.contains(handle)) return false;
+  Group& group = groups_.at(by_handle_.at(handle));
+  if (!group.members.at(handle)) return unsubscribe(handle);
+  group.draining.insert(handle);
+  changed_.insert(by_handle_.at(handle));
+  return true;
+}
+
 void Follower::drop(Handle handle) {
   const GroupId id = by_handle_.at(handle);
   by_handle_.erase(handle);
-  groups_.at(id).members.erase(handle);
-  changed_.insert(id);
+  Group& group = groups_.at(id);
+  group.members.erase(handle);
+  group.draining.erase(handle);
+  const bool is_counted = drained_at_.erase(handle) == 0;
+  if (is_counted || group.members.empty() || !group.leaving.empty()) changed_.insert(id);
 }
 
 void Follower::forget_topic(GroupId id) {
@@ -127,6 +139,15 @@ void Follower::release_leaving() {
   for (auto& [id, group] : groups_) {
     std::ranges::copy(std::exchange(group.leaving, {}), std::back_inserter(handles));
   }
+  if (!handles.empty()) notices_.push_back({Notice::Kind::kUnsubscribed, std::move(handles)});
+}
+
+void Follower::release_drained() {
+  std::vector<Handle> handles;
+  for (const auto& [handle, last] : drained_at_) {
+    if (last <= position_) handles.push_back(handle);
+  }
+  for (const Handle handle : handles) drop(handle);
   if (!handles.empty()) notices_.push_back({Notice::Kind::kUnsubscribed, std::move(handles)});
 }
 
@@ -199,7 +220,10 @@ void Follower::begin_registration() {
     group.was_sent = true;
     Subscription& change = *registration.add_changes();
     change.set_id(id);
-    change.set_subscribers(static_cast<std::uint32_t>(group.members.size()));
+    change.set_subscribers(
+        static_cast<std::uint32_t>(group.members.size() - group.draining.size()));
+    change.set_is_kept(!group.draining.empty());
+    std::ranges::copy(group.draining, std::back_inserter(pending.draining));
     if (!group.joining.empty()) *change.mutable_topic() = group.topic;
     std::ranges::copy(std::exchange(group.joining, {}), std::back_inserter(pending.joining));
     std::ranges::copy(std::exchange(group.leaving, {}), std::back_inserter(pending.leaving));
@@ -251,11 +275,18 @@ void Follower::on_registered(const Result<MessagesResponse>& response) {
   if (!done.leaving.empty()) {
     notices_.push_back({Notice::Kind::kUnsubscribed, std::move(done.leaving)});
   }
+  for (const Handle handle : done.draining) {
+    if (by_handle_.contains(handle)) drained_at_.try_emplace(handle, answer.position());
+  }
+  release_drained();
 }
 
 // Nobody waits for longer than for any other request, but those who are subscribed stay so.
 void Follower::on_failed_registration(const Error& error) {
   end(members_that(false), with_code(error));
+  for (const auto& [id, group] : groups_) {
+    end({group.draining.begin(), group.draining.end()}, with_code(error));
+  }
   release_leaving();
   if (by_handle_.empty()) return start_anew({});
   erase_unused_groups();
@@ -271,6 +302,7 @@ void Follower::on_page(const Result<MessagesResponse>& response) {
   // A watch that has ended must not tell a position behind what it has missed.
   if (by_handle_.empty() || page.next() <= position_) return queries_.back_off();
   position_ = page.next();
+  release_drained();
   queries_.pause = 0ms;
 }
 
@@ -279,6 +311,8 @@ void Follower::deliver(const Delivery& delivery) {
   for (const GroupId id : delivery.subscriptions()) {
     if (!groups_.contains(id)) continue;
     for (const auto& [handle, since] : groups_.at(id).members) {
+      const auto last = drained_at_.find(handle);
+      if (last != drained_at_.end() && last->second <= delivery.position()) continue;
       if (since && *since <= delivery.position()) handles.push_back(handle);
     }
   }

@@ -53,6 +53,9 @@ class Follower {
   Handle subscribe(const Topic& topic);
   // Returns false, and causes no notice, if the subscription has ended already.
   bool unsubscribe(Handle handle);
+  // The same, but kUnsubscribed comes only after all messages that are ordered before this change.
+  // If they cannot be had, kEnded comes instead.
+  bool drain(Handle handle);
   // The host calls it every kRenewalPeriod.
   void renew() { is_renewal_due_ = true; }
   // The host calls it once for each request.
@@ -77,12 +80,14 @@ class Follower {
     std::vector<Handle> joining = {};                             // not yet in a registration
     std::vector<Handle> leaving = {};                             // likewise
     bool was_sent = false;
+    std::set<Handle> draining = {};  // These members are no longer counted.
   };
   // It is repeated until it has an answer.
   struct Pending {
     Registration registration;
     std::vector<Handle> joining;
     std::vector<Handle> leaving;
+    std::vector<Handle> draining;
   };
   struct Channel {
     bool is_busy = false;
@@ -103,6 +108,7 @@ class Follower {
   void end_group(GroupId id, std::string_view error);
   std::vector<Handle> members_that(bool are_subscribed) const;
   void release_leaving();
+  void release_drained();
   void erase_unused_groups();
   void start_anew(std::string_view error);
 
@@ -112,6 +118,7 @@ class Follower {
   std::map<Bytes, GroupId> by_topic_;  // those that take new members
   std::map<Handle, GroupId> by_handle_;
   std::set<GroupId> changed_;
+  std::map<Handle, std::uint64_t> drained_at_;  // the position at which a draining member ends
   std::optional<Pending> registration_;
   Channel updates_;
   Channel queries_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/probe.h"
+#include "service/messages/topic_limits.h"
 
 namespace steward::kv {
 namespace {
@@ -96,7 +97,7 @@ void FollowerTable::set_head(Slot slot, const FollowerPage& head) {
 void FollowerTable::put(Slot slot, const Subscription& subscription) {
   auto& own = entries_.at(slot).subscriptions;
   if (const auto old = own.extract(subscription.id())) remove_from_index(slot, old.mapped());
-  if (subscription.subscribers() > 0) add_to_index(slot, own[subscription.id()] = subscription);
+  if (is_wanted(subscription)) add_to_index(slot, own[subscription.id()] = subscription);
   changed_.insert(slot);
 }
 

@@ -47,7 +47,7 @@ class FollowerTable {
   bool make_room(Slot live, const Topic& topic);
 
   void set_head(Slot slot, const FollowerPage& head);
-  // It adds or replaces the subscription, or removes it if it has no subscribers.
+  // It adds or replaces the subscription, or removes it if it is not wanted.
   void put(Slot slot, const Subscription& subscription);
   void remove(Slot slot);
   void remove_lapsed_before(std::uint64_t position);

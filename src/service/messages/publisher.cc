@@ -84,7 +84,7 @@ void Publisher::on_erased(BytesView key) {
 }
 
 void Publisher::on_expired(BytesView key) {
-  if (map_.deadline(key) < broker_.adopted_at()) return;
+  if (map_.deadlines().rank_of(map_.place_of(key)) < broker_.removed_before()) return;
   if (broker_.topics().wants_key(key)) add(Message::DELETED, key);
   notify('x', "expired", key);
 }

@@ -107,7 +107,7 @@ std::vector<std::uint64_t> TopicIndex::matches(Slot follower, const Message& mes
     find_beginning(of(Topic::PATTERN), message.name(), work, collect);
   } else if (kind == Message::PUT || kind == Message::DELETED) {
     find_beginning(of(Topic::PREFIX), message.name(), work, collect);
-  } else if (kind != Message::REVOCATION) {
+  } else if (kind != Message::MARKER) {
     std::for_each(prefixes_.lower_bound(first), prefixes_.lower_bound(end),
                   [&](Ref ref) { ids.push_back(ref.second); });
   }

@@ -24,6 +24,8 @@ inline constexpr std::string_view kSubscriptionRevoked =
 inline constexpr std::string_view kCannotResume =
     "LOST the message log does not hold the changes from this position: read the state again";
 
+inline bool is_wanted(const Subscription& one) { return one.subscribers() > 0 || one.is_kept(); }
+
 // The error of a topic that no rule could allow.
 inline std::optional<std::string_view> check_topic(const Topic& topic) {
   if (!Topic::Kind_IsValid(topic.kind()) || topic.login().user().size() > limits::kMaxUserBytes ||

@@ -52,10 +52,14 @@ void SubscriberCheck::saw(const kv::Message& message) {
 }
 
 void SubscriberCheck::has_read_whole_log() const {
-  if (!is_subscribed_) return;
+  if (!is_subscribed_ || is_draining()) return;
   if (was_forbidden(version_, order_.version())) return complain("outlives its permission");
+  has_read_before(order_.events().size());
+}
+
+void SubscriberCheck::has_read_before(std::size_t end) const {
   const std::size_t missed = next_due(*places_.rbegin());
-  if (missed == order_.events().size()) return;
+  if (missed >= end) return;
   const NaiveStore::Event& event = order_.events()[missed];
   complain("has missed '" + event.name + " " + event.value + "'");
 }

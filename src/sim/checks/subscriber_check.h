@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -22,6 +23,10 @@ class SubscriberCheck {
   void suspend() { is_subscribed_ = false; }
   void saw(const kv::Message& message);
   void has_read_whole_log() const;
+  // Between these two, it must get at least the messages that are in the order at the first.
+  void begins_to_drain() { events_at_drain_ = order_.events().size(); }
+  void has_drained() const { has_read_before(events_at_drain_.value()); }
+  bool is_draining() const { return events_at_drain_.has_value(); }
 
   const kv::Topic& topic() const { return topic_; }
   bool is_subscribed() const { return is_subscribed_; }
@@ -32,12 +37,14 @@ class SubscriberCheck {
 
   Due due(const NaiveStore::Event& event) const;
   std::size_t next_due(std::size_t from) const;
+  void has_read_before(std::size_t end) const;
   void complain(const std::string& what) const;
 
   const NaiveStore& order_;
   Asker asker_;
   kv::Topic topic_;
   bool is_subscribed_ = false;
+  std::optional<std::size_t> events_at_drain_;
   std::size_t version_ = 0;  // of the rules at its registration
   // The indexes of events at which it may stand. There can be several, because notifications look
   // alike and some are only perhaps due.

@@ -79,6 +79,9 @@ void FollowerHost::act() {
   } else if (role_ == Role::kWatch) {
     if (choice == 1) return leave(some->first);
     if (choice < 5 && some->second.is_subscribed()) resume();
+  } else if (choice < 4 && some->second.is_subscribed() && !some->second.is_draining()) {
+    some->second.begins_to_drain();
+    follower_.drain(some->first);
   } else if (choice < 6) {
     leave(some->first);
   } else if (choice < 24 && subscribers_.size() < kMostSubscribers) {
@@ -171,7 +174,6 @@ void FollowerHost::receive(const Follower::Request& request, const client::Compl
   const auto registered = moment_of_registration(site_.order, request.payload, completion.result);
   follower_.on_result(request.kind, completion.result, completion.sequence);
   for (const Follower::Notice& notice : follower_.take_notices()) {
-    if (notice.kind == Follower::Notice::Kind::kUnsubscribed) continue;
     for (const Follower::Handle handle : notice.handles) {
       hear(notice, handle, registered, !completion.result);
     }
@@ -185,6 +187,10 @@ void FollowerHost::receive(const Follower::Request& request, const client::Compl
 
 void FollowerHost::hear(const Follower::Notice& notice, Follower::Handle handle,
                         std::optional<NaiveStore::Moment> registered, bool has_failed) {
+  if (notice.kind == Follower::Notice::Kind::kUnsubscribed) {
+    if (const auto left = subscribers_.extract(handle)) left.mapped().has_drained();
+    return;
+  }
   const std::string who = "messages: a subscriber of " + site_.name;
   if (!subscribers_.contains(handle)) return site_.order.violation(who + " is told after its end");
   SubscriberCheck& check = subscribers_.at(handle);
@@ -206,7 +212,8 @@ void FollowerHost::hear(const Follower::Notice& notice, Follower::Handle handle,
 // The changes for a revoked watch are no longer logged, so it may be unable to resume.
 bool FollowerHost::is_justified(BytesView error, const SubscriberCheck& check,
                                 bool has_failed) const {
-  if (error.starts_with("CLUSTERDOWN")) return has_failed && !check.is_subscribed();
+  if (error.starts_with("CLUSTERDOWN"))
+    return has_failed && (!check.is_subscribed() || check.is_draining());
   const std::size_t since = wanted_since_.at(check.topic().SerializeAsString());
   const bool was_forbidden = check.was_forbidden(since, site_.order.version());
   if (error.starts_with("NOPERM")) return was_forbidden;
