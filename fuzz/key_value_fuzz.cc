@@ -28,10 +28,10 @@ void run_requests(fuzz::Input in, Rules rules) {
     const BytesView bytes = in.framed();
     const Bytes payload =
         (how & 1) != 0 ? fuzz::kv_request_of_text(bytes, (how & 2) != 0) : Bytes(bytes);
-    check_answer(store.query(payload));
+    check_answer(store.query_from("key", payload));
     STEWARD_CHECK(store.collect().empty());
     if ((how & 4) != 0) store.set_memory_limit(how >> 3);
-    check_answer(store.apply(payload));
+    check_answer(store.apply_from({"key", {}, (how & 3) == 2}, payload));
     saved.save(store);
   }
   kv::KvStore copy = kv::new_store(rules, kHashKey);

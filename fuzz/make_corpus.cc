@@ -455,6 +455,33 @@ void make_text(const fs::path& root) {
   Folder(root, "frames").add("too_large", Bytes({0, 9, 0, 3, 9, 1, 2, 5, 0, 1}) + stream);
 }
 
+// An operator confines the key, which then subscribes, writes and reads the message log.
+void make_messages(const fs::path& root) {
+  kv::RulesOrder order;
+  kv::RuleEdit& edit = *order.add_edits();
+  edit.set_of_client(true);
+  edit.set_name("key");
+  for (const char* word : {"+@all", "-del", "%R~a*", "%W~*", "&*"}) edit.add_words(word);
+  kv::Request request;
+  request.set_rules_order(order.SerializeAsString());
+  Bytes input = one(0) + one(2) + framed(request.SerializeAsString());
+  request.Clear();
+  kv::MessagesRequest messages;
+  for (const auto kind : {kv::Topic::CHANNEL, kv::Topic::PATTERN, kv::Topic::PREFIX}) {
+    kv::Subscription& change = *messages.mutable_registration()->add_changes();
+    change.set_id(static_cast<std::uint64_t>(kind));
+    change.set_subscribers(1);
+    change.mutable_topic()->set_kind(kind);
+    change.mutable_topic()->set_name(kind == kv::Topic::PATTERN ? "*[ab]" : "a");
+  }
+  request.set_messages(messages.SerializeAsString());
+  input += one(0) + framed(request.SerializeAsString()) + one(1) +
+           framed("NOTIFYEVENTS KEA\nMSET a 1 b 2\nDEL a\nPUBLISH a 1\nPUBSUB CHANNELS\nSCAN 0");
+  messages.mutable_range()->set_until(9);
+  request.set_messages(messages.SerializeAsString());
+  Folder(root, "key_value").add("messages", input + one(0) + framed(request.SerializeAsString()));
+}
+
 // As fuzz/audit_fuzz.cc takes them apart: whose step it is, what it is, and what goes with it.
 void make_audit(const fs::path& root) {
   const auto write = [](std::uint8_t client, std::string_view text, const Bytes& read) {
@@ -544,6 +571,7 @@ void make_corpus(const fs::path& root) {
   for (const auto& [name, bytes] : steward_runs()) runs.add(name, bytes);
   make_text(root);
   make_audit(root);
+  make_messages(root);
   make_keys(root);
 }
 
