@@ -76,11 +76,12 @@ std::optional<std::string_view> log_in(Shared& shared, Session& session, const C
     return "TRYAGAIN the gateway is checking too many passwords: log in again later";
   }
   const bool is_in_file = is_in_password_file(shared, given);
-  if (!shared.permissions.is_known && !is_in_file) {
+  const bool is_default = given.user == kv::kDefaultUser;
+  // A password file decides alone until the rules have arrived.
+  if (!shared.permissions.is_known && (!is_default || shared.passwords() == nullptr)) {
     shared.wrong_passwords.add("an unverified user or password came from " + session.address);
     return kRulesUnknown;
   }
-  const bool is_default = given.user == kv::kDefaultUser;
   const Bytes credential = check ? check->credential : Bytes();
   const kv::AccessRule* rule = shared.permissions.rule_of(given.user);
   if (rule == nullptr || !kv::allows_login(*rule, credential) ||
