@@ -39,10 +39,8 @@ KeyUse use_of(const CommandSpec& spec, const Command& command, const Bytes& key)
   return {has_word(spec.key_access, "access"), !spec.key_access.starts_with("RO")};
 }
 
-std::string name_in_rules(const CommandSpec& spec, const Command& command) {
+std::string name_with_subcommand(const CommandSpec& spec, const Command& command) {
   constexpr std::size_t kLongestSubcommand = 16;
-  if (!spec.stands_for.empty()) return std::string(spec.stands_for);
-  if (spec.subcommands.empty()) return std::string(spec.name);
   const std::string word = lower_case(BytesView(command.args(1)).substr(0, kLongestSubcommand));
   return std::string(spec.name) + (has_word(spec.subcommands, word) ? "|" + word : "");
 }
@@ -83,7 +81,10 @@ std::optional<Refusal> Permit::check_login() const {
 
 std::optional<Refusal> Permit::check(const CommandSpec& spec, const Command& command) const {
   if (is_unlimited()) return std::nullopt;
-  auto refusal = check_command(name_in_rules(spec, command), spec.categories);
+  const std::string_view name = spec.stands_for.empty() ? spec.name : spec.stands_for;
+  auto refusal = spec.subcommands.empty()
+                     ? check_command(name, spec.categories)
+                     : check_command(name_with_subcommand(spec, command), spec.categories);
   for_each_key(spec, command, [&](const Bytes& key) {
     if (!refusal) refusal = check_key(key, use_of(spec, command, key));
   });

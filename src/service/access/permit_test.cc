@@ -101,6 +101,13 @@ TEST_F(Permissions, TheCursorsOfASearchDoNotDependOnHiddenNames) {
   EXPECT_EQ(replies_beside("one:"), replies_beside("another:"));
 }
 
+TEST_F(Permissions, ASearchEndsEarlyAmongKeysThatAreCostlyToCheck) {
+  set_rule(true, "gateway", "~*" + Bytes(126, '?') + "b");
+  for (int i = 0; i < 100; ++i)
+    run("operator", "SET " + Bytes(1000, 'a') + std::to_string(i) + " 1");
+  EXPECT_FALSE(run("gateway", "SCAN 0").starts_with("0"));
+}
+
 TEST_F(Permissions, ARefusalUndoesItsTransactionOrScript) {
   Request request = request_of_lines({"SET own:a 2", "GET secret"});
   request.set_atomic(true);

@@ -59,6 +59,14 @@ class Search {
     if (hides_keys_) work_ += keys * (per_key_ + permit_.price_of_key(name));
   }
 
+  // A SCAN calls it for each key. It says whether the SCAN has to end even at a hidden one.
+  bool has_checked_enough(BytesView key) {
+    if (!hides_keys_) return false;
+    const bool is_long = key.size() > 4 * kUsualKeyBytes;
+    if (is_long) charge_for_checks(1, key);
+    return ++checked_ > (is_long && work_ >= kMaxRequestWork ? 1 : kKeysOfFilteredScan);
+  }
+
   bool finds(BytesView key) {
     work_ += per_key_ + per_byte_ * key.size();
     if (!glob_.matches(key)) return false;
@@ -79,6 +87,7 @@ class Search {
   std::uint64_t per_key_;
   std::uint64_t per_byte_;
   std::uint64_t& work_;
+  std::uint64_t checked_ = 0;
 };
 
 struct ScanOptions {
@@ -169,13 +178,11 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   Search search(map, options.pattern, call);
   const std::uint64_t end = from && search.hides_keys() ? end_of_filtered_scan(map, *from) : 0;
   std::uint64_t last = 0;
-  std::uint64_t visited = 0;
   std::uint64_t goes_on_at = end;
   const auto visit = [&](RecordKey key) {
     if (end != 0 && cursor_at(key.position) >= end) return false;
-    if (key.name.size() > 4 * kUsualKeyBytes) search.charge_for_checks(1, key.name);
     const bool is_visible = search.may_see(key.name);
-    const bool is_crowded = search.hides_keys() && ++visited > kKeysOfFilteredScan;
+    const bool is_crowded = search.has_checked_enough(key.name);
     if ((is_crowded || (is_visible && enough())) && cursor_at(key.position) != cursor_at(last)) {
       goes_on_at = cursor_at(key.position);
       return false;

@@ -47,7 +47,7 @@ bool is_postponed(const Result<Bytes>& result) {
 std::string with_code(const Error& error) {
   if (error.code == ErrorCode::kPermission) return "NOPERM " + error.message;
   if (error.code == ErrorCode::kBadInput) return "ERR " + error.message;
-  return "CLUSTERDOWN the cluster has not confirmed the subscription: try again";
+  return "CLUSTERDOWN the cluster has not confirmed the change of subscriptions in time";
 }
 
 }  // namespace
