@@ -147,8 +147,8 @@ std::optional<std::uint64_t> position_of(const Keyspace& map, std::uint64_t curs
 }
 
 // Returns the cursor at which it ends at the latest, or 0.
-std::uint64_t end_of_filtered_scan(const Keyspace& map, std::uint64_t from) {
-  if (map.size() <= kKeysOfFilteredScan) return 0;
+std::uint64_t end_of_filtered_scan(const Keyspace& map, const Search& search, std::uint64_t from) {
+  if (!search.hides_keys() || map.size() <= kKeysOfFilteredScan) return 0;
   // Servers that are a few writes apart have to give the same answer.
   const std::uint64_t span = UINT64_MAX / std::bit_ceil(map.size()) * (kKeysOfFilteredScan / 2);
   if (span > UINT64_MAX - from) return 0;
@@ -176,9 +176,9 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   };
   const auto from = position_of(map, *cursor);
   Search search(map, options.pattern, call);
-  const std::uint64_t end = from && search.hides_keys() ? end_of_filtered_scan(map, *from) : 0;
+  const std::uint64_t end = end_of_filtered_scan(map, search, from.value_or(0));
   std::uint64_t last = 0;
-  std::uint64_t goes_on_at = end;
+  std::uint64_t goes_on_at = from ? end : 0;
   const auto visit = [&](RecordKey key) {
     if (end != 0 && cursor_at(key.position) >= end) return false;
     const bool is_visible = search.may_see(key.name);
@@ -188,9 +188,8 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
       return false;
     }
     last = key.position;
-    if (!is_visible) return true;
-    ++seen;
-    if (!search.finds(key.name) || options.type != "string") return true;
+    seen += static_cast<int>(is_visible);
+    if (!is_visible || !search.finds(key.name) || options.type != "string") return true;
     keys.add_values()->set_bulk(Bytes(key.name));
     bytes += key.name.size();
     return true;
