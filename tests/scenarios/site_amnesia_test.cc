@@ -302,17 +302,20 @@ TEST_F(LostSite, IsNoneWhoseServersRestartOneAfterTheOther) {
   }
 }
 
+// From version 8 on, pace would replace this leader too.
 TEST_F(LostSite, ReplacesALeaderThatStopsBeforeItHasOrderedTheAnswers) {
-  make(test_cluster(3, 4));
-  world_->stop_clients();
-  world_->run_for(10s);
-  const Sequence before = status(1).local_committed();
-  all_of<Crash>(1);
-  all_of<Restart>(1);
-  ASSERT_TRUE(within(1s, [&] { return status(1).local_committed() > before; }));
-  ASSERT_EQ(status(1).site_silence(), wire::SITE_ASKS);
-  world_->inject(Crash{{1, 0}});
-  EXPECT_TRUE(comes_to(1, wire::SITE_VOTES));
+  for (const std::uint32_t version : {7U, kNewestRules}) {
+    make(test_cluster(3, 4), 1, version);
+    world_->stop_clients();
+    world_->run_for(10s);
+    const Sequence before = status(1).local_committed();
+    all_of<Crash>(1);
+    all_of<Restart>(1);
+    ASSERT_TRUE(within(1s, [&] { return status(1).local_committed() > before; }));
+    ASSERT_EQ(status(1).site_silence(), wire::SITE_ASKS);
+    world_->inject(Crash{{1, 0}});
+    EXPECT_TRUE(comes_to(1, wire::SITE_VOTES));
+  }
 }
 
 // The leader site is lost when its proposal has reached two others, and its commit one.
