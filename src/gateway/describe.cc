@@ -33,21 +33,42 @@ kv::Value& add_entry(kv::Values& map, std::string_view key) {
   return *map.add_values();
 }
 
-void describe_keys(const kv::CommandSpec& spec, kv::Values& specs) {
-  if (spec.first_key == 0) return;
+// Returns the map for the parameters of `method`.
+kv::Values& add_key_spec(std::string_view access, int position, const char* method,
+                         kv::Values& specs) {
   kv::Values& map = *specs.add_values()->mutable_map();
   kv::Values& flags = *add_entry(map, "flags").mutable_set();
-  for_each_word(spec.key_access, [&](std::string word) { flags.add_values()->set_simple(word); });
+  for_each_word(access, [&](std::string word) { flags.add_values()->set_simple(word); });
   kv::Values& begin = *add_entry(map, "begin_search").mutable_map();
   add_entry(begin, "type").set_bulk("index");
-  add_entry(*add_entry(begin, "spec").mutable_map(), "index").set_integer(spec.first_key);
+  add_entry(*add_entry(begin, "spec").mutable_map(), "index").set_integer(position);
   kv::Values& find = *add_entry(map, "find_keys").mutable_map();
-  add_entry(find, "type").set_bulk("range");
-  kv::Values& range = *add_entry(find, "spec").mutable_map();
-  const int last = spec.last_key < 0 ? spec.last_key : spec.last_key - spec.first_key;
-  add_entry(range, "lastkey").set_integer(last);
-  add_entry(range, "keystep").set_integer(spec.key_step);
-  add_entry(range, "limit").set_integer(0);
+  add_entry(find, "type").set_bulk(method);
+  return *add_entry(find, "spec").mutable_map();
+}
+
+void describe_keys(const kv::CommandSpec& spec, kv::Values& specs) {
+  const auto add_range = [&](std::string_view access, int first, int last) {
+    kv::Values& range = add_key_spec(access, first, "range", specs);
+    add_entry(range, "lastkey").set_integer(last < 0 ? last : last - first);
+    add_entry(range, "keystep").set_integer(spec.key_step);
+    add_entry(range, "limit").set_integer(0);
+  };
+  std::string_view access = spec.key_access;
+  int first = spec.first_key;
+  if (spec.stores() || spec.moves()) {
+    add_range(access, 1, 1);
+    access = spec.stores() ? "RO access" : "RW insert";
+    first = 2;
+  }
+  if (spec.key_count_at != 0) {
+    kv::Values& counted = add_key_spec(access, spec.key_count_at, "keynum", specs);
+    add_entry(counted, "keynumidx").set_integer(0);
+    add_entry(counted, "firstkey").set_integer(1);
+    add_entry(counted, "keystep").set_integer(1);
+  } else if (first != 0) {
+    add_range(access, first, spec.last_key);
+  }
 }
 
 // One element of COMMAND's reply, as documented for Redis 7; no command tips.
@@ -151,11 +172,14 @@ void run_command_getkeys(Shared& /*shared*/, Session& /*session*/, const kv::Com
   for (int i = 2; i < command.args_size(); ++i) inner.add_args(command.args(i));
   const kv::CommandSpec* spec = find_any(inner.args(0));
   if (spec == nullptr) return kv::set_error(reply, "ERR Invalid command specified");
-  if (spec->first_key == 0 && !spec->runs_script()) {
+  if (!spec->has_keys() && !spec->runs_script()) {
     return kv::set_error(reply, "ERR The command has no key arguments");
   }
   if (!spec->accepts(inner.args_size())) {
     return kv::set_error(reply, "ERR Invalid number of arguments specified for command");
+  }
+  if (spec->key_count_at != 0 && kv::declared_keys(inner, spec->key_count_at) == 0) {
+    return kv::set_error(reply, "ERR Invalid arguments specified for command");
   }
   kv::Values& keys = *reply.mutable_array();
   kv::for_each_key(*spec, inner, [&](const Bytes& key) { keys.add_values()->set_bulk(key); });

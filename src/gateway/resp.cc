@@ -274,6 +274,15 @@ void write_all(char type, int size, const kv::Values& values, Protocol protocol,
   for (const kv::Value& value : values.values()) write_value(value, protocol, out);
 }
 
+void write_nested_pairs(const kv::Values& flat, Bytes& out) {
+  write_number('*', flat.values_size() / 2, out);
+  for (int i = 1; i < flat.values_size(); i += 2) {
+    write_array_header(2, out);
+    write_value(flat.values(i - 1), Protocol::kResp3, out);
+    write_value(flat.values(i), Protocol::kResp3, out);
+  }
+}
+
 }  // namespace
 
 void write_array_header(std::size_t size, Bytes& out) {
@@ -310,6 +319,14 @@ void write_value(const kv::Value& value, Protocol protocol, Bytes& out) {
       return write_all(resp3 ? '~' : '*', value.set().values_size(), value.set(), protocol, out);
     case kv::Value::kVerbatim:
       return write_blob(resp3 ? '=' : '$', resp3 ? "txt:" : "", value.verbatim().text(), out);
+    case kv::Value::kReal:
+      return resp3 ? write_line(',', value.real(), out) : write_bulk(value.real(), out);
+    case kv::Value::kPairs:
+      if (resp3) return write_nested_pairs(value.pairs(), out);
+      return write_all('*', value.pairs().values_size(), value.pairs(), protocol, out);
+    case kv::Value::kNullArray:
+      out += resp3 ? "_\r\n" : "*-1\r\n";
+      return;
     case kv::Value::kNull:
     case kv::Value::KIND_NOT_SET:
       out += resp3 ? "_\r\n" : "$-1\r\n";

@@ -144,5 +144,16 @@ TEST(WriteValue, BothProtocols) {
   EXPECT_EQ(written(value, Protocol::kResp2), "-ERR one  two\r\n");
 }
 
+TEST(WriteValue, RepliesOfCollections) {
+  kv::Value value;
+  value.mutable_null_array();
+  EXPECT_EQ(written(value, Protocol::kResp2), "*-1\r\n");
+  EXPECT_EQ(written(value, Protocol::kResp3), "_\r\n");
+  value.mutable_pairs()->add_values()->set_bulk("m");
+  value.mutable_pairs()->add_values()->set_real("1.5");
+  EXPECT_EQ(written(value, Protocol::kResp2), "*2\r\n$1\r\nm\r\n$3\r\n1.5\r\n");
+  EXPECT_EQ(written(value, Protocol::kResp3), "*1\r\n*2\r\n$1\r\nm\r\n,1.5\r\n");
+}
+
 }  // namespace
 }  // namespace steward::gateway
