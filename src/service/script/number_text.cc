@@ -68,6 +68,14 @@ std::optional<std::int64_t> take_exponent(std::string_view& text, char mark) {
   return (is_negative ? -1 : 1) * static_cast<std::int64_t>(std::min(*size, kBeyondAnyText));
 }
 
+// A call of std::from_chars would take several times the price of a character.
+std::optional<unsigned> hexadecimal_digit(char byte) {
+  if (byte >= '0' && byte <= '9') return static_cast<unsigned>(byte - '0');
+  const auto letter = static_cast<unsigned>((byte | ' ') - 'a');
+  if (letter >= 6) return std::nullopt;
+  return 10 + letter;
+}
+
 std::optional<double> read_hexadecimal(std::string_view text) {
   auto exponent = take_exponent(text, 'p');
   if (!exponent || text.empty() || text == ".") return std::nullopt;
@@ -75,7 +83,7 @@ std::optional<double> read_hexadecimal(std::string_view text) {
   std::uint64_t mantissa = 0;
   for (std::size_t at = 0; at < text.size(); ++at) {
     if (at == point) continue;
-    const auto digit = read_digits(text.substr(at, 1), 16);
+    const auto digit = hexadecimal_digit(text[at]);
     if (!digit) return std::nullopt;
     if (at > point) *exponent -= 4;
     if (mantissa >> 60 == 0) {
