@@ -1,71 +1,85 @@
-# Lua 5.1.5 (MIT license) with the changes of lua.patch: the object library `steward_lua`. It is built
-# from Debian's source package, which the hash pins, because the work of a script has to be counted
-# inside the interpreter.
-set(_lua_archive ${STEWARD_DEPS}/lua5.1_5.1.5.orig.tar.gz)
-set(_lua_url http://deb.debian.org/debian/pool/main/l/lua5.1/lua5.1_5.1.5.orig.tar.gz)
-set(_lua_sha256 2640fc56a795f29d28ef15e13c34a47e223960b0240e8cb0a82d9b0738695333)
-set(_lua_patch ${CMAKE_CURRENT_LIST_DIR}/lua.patch)
+# Lua 5.1.5, Lua CJSON 2.1.0 and Lua BitOp 1.0.2 (MIT license), each with the changes of its patch:
+# the object library `steward_lua`. They are built from Debian's source packages, which the hashes
+# pin, because the work of a script has to be counted inside them.
 
-# All build directories share one copy for each content of the patch. A rename creates it, so it is
-# complete if it exists.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${_lua_patch})
-file(SHA256 ${_lua_patch} _lua_patch_sha256)
-string(SUBSTRING ${_lua_patch_sha256} 0 16 _lua_patch_id)
-set(_lua_dir ${STEWARD_DEPS}/lua-5.1.5-${_lua_patch_id})
-
-# steward_fetch_lua(): puts the archive into build/deps, unless it is there with the right content.
-function(steward_fetch_lua)
-  if(EXISTS ${_lua_archive})
-    file(SHA256 ${_lua_archive} _sha256)
-    if(_sha256 STREQUAL _lua_sha256)
+# steward_fetch_source(ARCHIVE SHA256): puts the archive of a Debian source package into build/deps,
+# unless it is there with the right content.
+function(steward_fetch_source archive sha256)
+  string(REGEX REPLACE "_.*" "" _package ${archive})
+  set(_url http://deb.debian.org/debian/pool/main/l/${_package}/${archive})
+  set(_file ${STEWARD_DEPS}/${archive})
+  if(EXISTS ${_file})
+    file(SHA256 ${_file} _found)
+    if(_found STREQUAL sha256)
       return()
     endif()
   endif()
-  message(STATUS "Fetching ${_lua_url}")
-  file(DOWNLOAD ${_lua_url} ${_lua_archive} TIMEOUT 120 STATUS _status)
+  message(STATUS "Fetching ${_url}")
+  file(DOWNLOAD ${_url} ${_file} TIMEOUT 120 STATUS _status)
   list(POP_FRONT _status _code _why)
   if(_code EQUAL 0)
-    file(SHA256 ${_lua_archive} _sha256)
-    if(_sha256 STREQUAL _lua_sha256)
+    file(SHA256 ${_file} _found)
+    if(_found STREQUAL sha256)
       return()
     endif()
-    set(_why "the file has the wrong SHA-256, ${_sha256}")
+    set(_why "the file has the wrong SHA-256, ${_found}")
   endif()
-  file(REMOVE ${_lua_archive})
-  message(FATAL_ERROR "The sources of Lua could not be fetched from ${_lua_url}: ${_why}\n"
-    "Please get that file by other means, such as 'apt-get source --download-only lua5.1', put it "
-    "at ${_lua_archive} and configure again. Its SHA-256 must be ${_lua_sha256}.")
+  file(REMOVE ${_file})
+  message(FATAL_ERROR "The sources of ${_package} could not be fetched from ${_url}: ${_why}\n"
+    "Please get that file by other means, such as 'apt-get source --download-only ${_package}', "
+    "put it at ${_file} and configure again. Its SHA-256 must be ${sha256}.")
 endfunction()
 
-function(steward_unpack_lua)
+function(steward_unpack_source archive folder patch destination)
   find_program(STEWARD_PATCH patch REQUIRED)
   set(_draft ${STEWARD_DEPS}/unpacked)
   file(REMOVE_RECURSE ${_draft})
-  file(ARCHIVE_EXTRACT INPUT ${_lua_archive} DESTINATION ${_draft})
-  execute_process(COMMAND ${STEWARD_PATCH} -p1 --force --input=${_lua_patch}
-    WORKING_DIRECTORY ${_draft}/lua-5.1.5 OUTPUT_VARIABLE _why ERROR_VARIABLE _why
+  file(ARCHIVE_EXTRACT INPUT ${STEWARD_DEPS}/${archive} DESTINATION ${_draft})
+  execute_process(COMMAND ${STEWARD_PATCH} -p1 --force --input=${patch}
+    WORKING_DIRECTORY ${_draft}/${folder} OUTPUT_VARIABLE _why ERROR_VARIABLE _why
     RESULT_VARIABLE _code)
   if(NOT _code EQUAL 0)
-    message(FATAL_ERROR "${_lua_patch} does not apply to Lua 5.1.5. Please correct it.\n${_why}")
+    message(FATAL_ERROR "${patch} does not apply to ${folder}. Please correct it.\n${_why}")
   endif()
-  file(RENAME ${_draft}/lua-5.1.5 ${_lua_dir})
+  file(RENAME ${_draft}/${folder} ${destination})
   file(REMOVE_RECURSE ${_draft})
 endfunction()
 
-if(NOT EXISTS ${_lua_dir})
-  file(MAKE_DIRECTORY ${STEWARD_DEPS})
-  file(LOCK ${STEWARD_DEPS}/lock GUARD FILE TIMEOUT 300)
-  if(NOT EXISTS ${_lua_dir})
-    steward_fetch_lua()
-    steward_unpack_lua()
+# steward_patched_source(VARIABLE ARCHIVE FOLDER PATCH SHA256): sets the variable to a patched copy
+# of the archive's folder. All build directories share one copy for each content of the patch. A
+# rename creates it, so it is complete if it exists.
+function(steward_patched_source variable archive folder patch sha256)
+  set(_patch ${CMAKE_CURRENT_LIST_DIR}/${patch})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${_patch})
+  file(SHA256 ${_patch} _patch_sha256)
+  string(SUBSTRING ${_patch_sha256} 0 16 _patch_id)
+  set(_dir ${STEWARD_DEPS}/${folder}-${_patch_id})
+  set(${variable} ${_dir} PARENT_SCOPE)
+  if(EXISTS ${_dir})
+    return()
   endif()
-  file(LOCK ${STEWARD_DEPS}/lock RELEASE)
-endif()
+  file(MAKE_DIRECTORY ${STEWARD_DEPS})
+  file(LOCK ${STEWARD_DEPS}/lock GUARD FUNCTION TIMEOUT 300)
+  if(NOT EXISTS ${_dir})
+    steward_fetch_source(${archive} ${sha256})
+    steward_unpack_source(${archive} ${folder} ${_patch} ${_dir})
+  endif()
+endfunction()
+
+steward_patched_source(_lua_dir lua5.1_5.1.5.orig.tar.gz lua-5.1.5 lua.patch
+  2640fc56a795f29d28ef15e13c34a47e223960b0240e8cb0a82d9b0738695333)
+steward_patched_source(_cjson_dir lua-cjson_2.1.0+dfsg.orig.tar.gz lua-cjson-2.1.0+dfsg
+  lua-cjson.patch 94f1fce36742cf00e99c5071b309b9f71e6e7daf60a7151f7bf4ac0a97259ac4)
+steward_patched_source(_bitop_dir lua-bitop_1.0.2.orig.tar.gz LuaBitOp-1.0.2 lua-bitop.patch
+  1207c9293dcd52eb9dca6538d1b87352bd510f4e760938f5048433f7f272ce99)
 
 # The libraries for files, processes, modules and debugging are left out.
 set(_lua_sources lapi lauxlib lbaselib lcode ldebug ldo ldump lfunc lgc llex lmathlib lmem lobject
   lopcodes lparser lstate lstring lstrlib ltable ltablib ltm lundump lvm lzio)
 list(TRANSFORM _lua_sources REPLACE "(.+)" "${_lua_dir}/src/\\1.c")
+set(_lua_libraries ${_cjson_dir}/lua_cjson.c ${_bitop_dir}/bit.c)
+set_source_files_properties(${_lua_libraries} PROPERTIES INCLUDE_DIRECTORIES ${_lua_dir}/src)
+list(APPEND _lua_sources ${_lua_libraries})
 # As C++, Lua raises its errors as exceptions, so destructors run.
 set_source_files_properties(${_lua_sources} PROPERTIES LANGUAGE CXX)
 add_library(steward_lua OBJECT ${_lua_sources})

@@ -9,6 +9,7 @@
 
 #include "common/check.h"
 #include "service/script/exact_math.h"
+#include "service/script/library_hooks.h"
 #include "service/script/meter.h"
 #include "service/script/patterns.h"
 #include "service/script/stack.h"
@@ -130,6 +131,10 @@ int metered_sort(lua_State* lua) {
 }
 
 int tostring_without_addresses(lua_State* lua) {
+  if (lua_islightuserdata(lua, 1)) {
+    push_text(lua, "userdata: (nil)");  // Scripts can reach only one, which is cjson.null.
+    return 1;
+  }
   if ((lua_istable(lua, 1) || lua_isfunction(lua, 1)) &&
       luaL_getmetafield(lua, 1, "__tostring") == 0) {
     lua_pushstring(lua, luaL_typename(lua, 1));
@@ -198,6 +203,17 @@ int on_missing_global(lua_State* lua) {
     return raise(lua, "Steward does not support '" + name + "' in scripts");
   }
   return raise(lua, "Script attempted to access nonexistent global variable '" + name + "'");
+}
+
+int open_missing_library(lua_State* lua) {
+  const BytesView name = text_at(lua, 2);
+  if (name != "bit" && name != "cjson") return on_missing_global(lua);
+  const lua_CFunction open = name == "bit" ? luaopen_bit : luaopen_cjson;
+  open(lua);
+  lua_pushvalue(lua, 2);
+  lua_pushvalue(lua, -2);
+  lua_rawset(lua, LUA_GLOBALSINDEX);
+  return 1;
 }
 
 int on_new_global(lua_State* lua) { return raise(lua, "Attempt to modify a readonly table"); }
@@ -318,9 +334,10 @@ void open_globals(lua_State* lua, Rules rules) {
   lua_pop(lua, 1);
 }
 
-void seal_globals(lua_State* lua) {
+void seal_globals(lua_State* lua, Rules rules) {
+  const bool has_libraries = rules.has(Feature::kScriptLibraries);
   lua_createtable(lua, 0, 2);
-  lua_pushcclosure(lua, on_missing_global, 0);
+  lua_pushcclosure(lua, has_libraries ? open_missing_library : on_missing_global, 0);
   lua_setfield(lua, -2, "__index");
   lua_pushcclosure(lua, on_new_global, 0);
   lua_setfield(lua, -2, "__newindex");

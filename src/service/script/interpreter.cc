@@ -94,7 +94,7 @@ int perform(lua_State* lua) {
   open_redis(lua, *job.caller, job.rules);
   set_global_array(lua, "KEYS", job.keys);
   set_global_array(lua, "ARGV", job.arguments);
-  seal_globals(lua);
+  seal_globals(lua, job.rules);
   lua_pushcclosure(lua, note_line, 1);
   if (!load(lua, job)) return 0;
   const int status = lua_pcall(lua, 0, 1, 1);

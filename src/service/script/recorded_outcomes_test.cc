@@ -135,5 +135,11 @@ TEST(RecordedOutcomes, HoldInVersion8) {
   for (const Recording& one : kRecordings) expect_outcome(one.source, Rules(8), one.in_version_8);
 }
 
+TEST(RecordedOutcomes, OfTheLibrariesHoldInVersion8) {
+  expect_outcome(R"(return cjson.encode(cjson.decode('{"a":[1.5,null],"b":"\\n"}')) .. )"
+                 "bit.tohex(bit.bor(1, 2))",
+                 Rules(8), {40649, R"({"a":[1.5,null],"b":"\n"}00000003)"});
+}
+
 }  // namespace
 }  // namespace steward::script
