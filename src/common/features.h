@@ -76,6 +76,8 @@ enum class Feature : std::uint8_t {
   kChangeableAccountability,
   kPermissions,
   kMessageLog,
+  kCollections,
+  kScriptLibraries,
   kCount,
 };
 
@@ -199,6 +201,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kPermissions, 8, "Servers check requests against the rules of clients and users."},
     {Feature::kMessageLog, 8,
      "Clients can publish and subscribe, and follow the changes of keys, in a replicated log."},
+    {Feature::kCollections, 8, "The key-value store has hashes, sets, lists and sorted sets."},
+    {Feature::kScriptLibraries, 8, "Scripts have the libraries `cjson` and `bit`."},
 }};
 
 // New clusters begin with these rules.

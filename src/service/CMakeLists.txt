@@ -1,3 +1,7 @@
+set(collections algebra_commands.cc blocking.cc collection.cc collection_call.cc command_rows.cc
+  draft.cc hash_commands.cc list_commands.cc member_commands.cc node_store.cc ordered_tree.cc
+  pop_commands.cc scores.cc sorted_set_commands.cc tree_node.cc)
+list(TRANSFORM collections PREPEND collections/)
 steward_library(service
   SOURCES audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
     audit/order_words.cc audit/reserve.cc audit/touched.cc audit/conversion.cc
@@ -14,10 +18,12 @@ steward_library(service
     access/access_rule.cc access/permit.cc access/rule_table.cc
     messages/broker.cc messages/follower.cc messages/follower_table.cc messages/keyspace_events.cc
     messages/message_log.cc messages/publisher.cc messages/topic_index.cc
+    audit/member_writers.cc kv/long_float.cc kv/member_footprint.cc kv/scan_options.cc
+    ${collections}
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
   HEADERS wire JOINED)
 # Its header takes long to compile.
-set_source_files_properties(kv/number_commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(kv/long_float.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 steward_proto(steward_service audit/audit.proto kv/kv.proto access/access.proto
   messages/messages.proto)
 steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test.cc audit/reserve_test.cc

@@ -26,6 +26,8 @@ class Timed {
   // The first time later than `after` at which something expires. What has expired counts until it
   // is removed.
   virtual std::optional<UnixMs> next_expiry(UnixMs after) const = 0;
+  // Whether deleted data is left for remove_expired() to free. has_deadlines() is then true too.
+  virtual bool has_garbage() const { return false; }
 };
 
 }  // namespace steward

@@ -73,7 +73,7 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
   if (execution_.service().deadlines() == nullptr) return std::nullopt;
   const Timed& deadlines = *execution_.service().deadlines();
   // Each batch removes only some of the expired keys, and a report causes the next batch.
-  const bool has_backlog = deadlines.next_expiry(0) <= agreed;
+  const bool has_backlog = deadlines.has_garbage() || deadlines.next_expiry(0) <= agreed;
   if (has_backlog && (is_relied_on || since_batch_ >= kPatience)) {
     probe<"clock reported to remove expired keys">();
     return clock;

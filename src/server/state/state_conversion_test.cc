@@ -163,12 +163,11 @@ TEST_F(ConversionTest, EachCollectionOfTheStoreKeepsItsMeaning) {
   ASSERT_EQ(digests.size(), audit::kRecordsOfStore);
   begin_epoch(true);
   const std::vector<Records*> all = now_.service->records_of_state();
-  // The live state is the last of four, and the trailing one is before it.
-  EXPECT_EQ(audit::records_of_live(audit::kRecordsOfStore - 1) + 1, all.size());
+  EXPECT_EQ(audit::records_of_base(audit::kRecordsOfMembers) + 1, all.size());
   for (std::size_t own = 0; own < digests.size(); ++own) {
     EXPECT_EQ(all.at(audit::records_of_live(own))->digest(), digests[own]);
     EXPECT_EQ(all.at(audit::records_of_base(own))->digest() == digests[own],
-              own < kv::KvStore::kRecordsOfData);
+              kv::KvStore::are_records_of_data(own));
   }
 }
 

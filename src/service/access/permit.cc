@@ -1,5 +1,6 @@
 #include "service/access/permit.h"
 
+#include "service/collections/scores.h"
 #include "service/kv/command_table.h"
 #include "service/kv/glob.h"
 #include "service/kv/set_options.h"
@@ -30,11 +31,19 @@ bool set_reveals_value(const Command& command) {
   return options && (options->get || options->only_equal_to != nullptr);
 }
 
+bool zadd_reveals_score(const Command& command) {
+  for (int i = 2; i < command.args_size() && !parse_score(command.args(i)); ++i) {
+    if (lower_case(command.args(i)) == "incr") return true;
+  }
+  return false;
+}
+
 KeyUse use_of(const CommandSpec& spec, const Command& command, const Bytes& key) {
   if (spec.name == "set") return {set_reveals_value(command), true};
+  if (spec.name == "zadd") return {zadd_reveals_score(command), true};
   if (spec.runs_script() || spec.name == "delifeq") return {true, true};
   if (only_reads(spec, command, key)) return {true, false};
-  const bool has_target = spec.name == "copy" || spec.name.starts_with("rename");
+  const bool has_target = spec.name == "copy" || spec.name.starts_with("rename") || spec.moves();
   if (has_target && &key == &command.args(2)) return {false, true};
   return {has_word(spec.key_access, "access"), !spec.key_access.starts_with("RO")};
 }
@@ -49,7 +58,7 @@ std::string name_with_subcommand(const CommandSpec& spec, const Command& command
 bool affects_all_keys(const CommandSpec& spec, const Command& command) {
   if (spec.name == "publish") return is_notification_channel(command.args(1));
   return spec.name == kNotifyCommand ||
-         (spec.write != nullptr && spec.first_key == 0 && !spec.has_no_data && !spec.runs_script());
+         (spec.write != nullptr && !spec.has_keys() && !spec.has_no_data && !spec.runs_script());
 }
 
 }  // namespace
@@ -94,6 +103,7 @@ std::optional<Refusal> Permit::check(const CommandSpec& spec, const Command& com
 }
 
 std::optional<Refusal> Permit::check(const Topic& topic) const {
+  if (topic.kind() == Topic::KEY) return check_key(topic.name(), {.read = true});
   if (topic.kind() == Topic::PREFIX) {
     if (auto refusal = check_command("get", kCategoriesOfGet)) return refusal;
     return check_prefix(topic.name(), {.read = true});

@@ -30,7 +30,7 @@ TEST_F(Permissions, EveryCommandIsRefusedAtEachOfItsKeys) {
   const SavedState before = saved_;
   for (const CommandSpec& spec : commands()) {
     const int words = std::abs(spec.arity) + (spec.last_key < 0 ? spec.key_step : 0);
-    const int last = spec.last_key < 0 ? words - 1 : spec.last_key;
+    const int last = spec.last_key < 0 ? words + spec.last_key : spec.last_key;
     for (int key = spec.first_key; key > 0 && key <= last; key += spec.key_step) {
       std::string line(spec.name);
       for (int i = 1; i < words; ++i) line += i == key ? " secret" : " own:a";

@@ -143,7 +143,7 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   const auto permitted = store_.without_forbidden(author.client, request.service());
   ExecutionTrace trace(live_, permitted ? *permitted : request.service(), *account_, true);
   const Touched& touched = trace.touched();
-  const std::vector<Node> told_of = live_.writers_of(touched.tells_of, *account_);
+  const std::vector<Node> told_of = trace.writers_told_of();
   response.set_service(live_.service->apply_from(author, request.service()));
   took_long_ = live_.service->took_long();
   const Messages messages = store_.last_messages();  // Their receivers depend on this update.
@@ -459,6 +459,10 @@ std::vector<Records*> AuditedService::records_of_state() {
   for (PagedLog* log : history_->logs()) all.push_back(&log->records());
   for (State* state : states()) {
     std::ranges::copy(state->records_of_service().later, std::back_inserter(all));
+  }
+  for (State* state : states()) {
+    Records* const members = state == &live_ ? nullptr : state->records_of_members();
+    if (members != nullptr && rules_.has(Feature::kCollections)) all.push_back(members);
   }
   return all;
 }

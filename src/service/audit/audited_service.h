@@ -74,6 +74,7 @@ class AuditedService final : public StateMachine,
   void advance_time(UnixMs now) override;
   void remove_expired() override;
   bool has_deadlines() const override { return timed_ != nullptr && timed_->has_deadlines(); }
+  bool has_garbage() const override { return timed_ != nullptr && timed_->has_garbage(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
 
   std::uint64_t signal(wire::Signal which) const override { return store_.signal(which); }

@@ -40,7 +40,7 @@ std::optional<Converted> with_graph(const ChangesAccountability::ReadPages& read
   }
   for (std::size_t own = 0; own < kRecordsOfStore; ++own) {
     out.records.emplace(records_of_live(own), own);
-    if (own < kv::KvStore::kRecordsOfData) out.records.emplace(records_of_base(own), own);
+    if (kv::KvStore::are_records_of_data(own)) out.records.emplace(records_of_base(own), own);
   }
   const auto last = read(kEndOfLastGraph, kEndOfLastGraph + 1);
   if (!last.empty()) probe<"graph started after an earlier one">();

@@ -11,13 +11,29 @@ ExecutionTrace::ExecutionTrace(const State& state, BytesView payload, const Acco
                                bool finds_writers)
     : state_(state),
       account_(account),
+      finds_writers_(finds_writers),
       touched_(touched_by(*state.service, payload, account.rules())) {
   if (!finds_writers) return;
   if (touched_.runs_scripts) {
     before_ = dynamic_cast<const NamesRecords&>(*state.service).saved_tags();
   } else {
-    read_ = state.writers_of(touched_.reads, account);
+    read_ = state.writers_of(touched_.reads, account, touched_.members);
   }
+}
+
+std::vector<Node> ExecutionTrace::writers_told_of() const {
+  std::vector<Node> found = state_.writers_of(touched_.tells_of, account_);
+  if (touched_.members.empty()) return found;
+  MemberUses overwritten;
+  std::vector<RecordId> records;
+  for (const RecordId& record : touched_.writes) {
+    const auto use = touched_.members.find(record.key);
+    if (use == touched_.members.end() || overwritten.contains(record.key)) continue;
+    overwritten[record.key].reads = use->second.writes;
+    records.push_back(record);
+  }
+  state_.writers.add_member_writers(records, overwritten, account_, found);
+  return found;
 }
 
 // An error, too, may tell of what was read.
@@ -26,6 +42,7 @@ void ExecutionTrace::keep_writes_of(BytesView accepted) {
   touched_.writes = std::move(done.writes);
   touched_.deletes = std::move(done.deletes);
   touched_.writes_all = done.writes_all;
+  for (auto& [key, use] : touched_.members) use.writes = std::move(done.members[key].writes);
 }
 
 void ExecutionTrace::finish() {
@@ -37,6 +54,16 @@ void ExecutionTrace::finish() {
     if (!service.exists(record)) gone.insert(record);
   }
   touched_.deletes.assign(gone.begin(), gone.end());
+  if (!touched_.members.empty()) use_whole(touched_.deletes);
+}
+
+// Whether a removal empties a collection depends on all its members.
+void ExecutionTrace::use_whole(const std::vector<RecordId>& records) {
+  std::vector<RecordId> emptied;
+  for (const RecordId& record : records) {
+    if (touched_.members.erase(record.key) > 0) emptied.push_back(record);
+  }
+  if (finds_writers_) state_.writers.add_member_writers(emptied, {}, account_, read_);
 }
 
 void ExecutionTrace::add_scripts(const NamesRecords& service) {
@@ -45,7 +72,7 @@ void ExecutionTrace::add_scripts(const NamesRecords& service) {
   std::ranges::move(scripts.writes, std::back_inserter(touched_.writes));
   touched_.reads_all |= scripts.reads_all;
   touched_.writes_all |= scripts.writes_all;
-  if (before_) read_ = state_.writers.writers(touched_.reads, account_, before_);
+  if (before_) read_ = state_.writers.writers(touched_.reads, {}, account_, before_);
 }
 
 }  // namespace steward::audit

@@ -15,6 +15,10 @@ class ExecutionTrace {
   // The references outlive it. Without `finds_writers`, read() stays empty.
   ExecutionTrace(const State& state, BytesView payload, const Account& account, bool finds_writers);
 
+  // The writers of what it overwrites, of which only its reply tells. Call it before the update
+  // too.
+  std::vector<Node> writers_told_of() const;
+
   // Call these afterwards. `accepted` is the part of the payload that was not refused.
   void keep_writes_of(BytesView accepted);
   void finish();
@@ -25,10 +29,12 @@ class ExecutionTrace {
   const std::vector<Node>& read() const { return read_; }
 
  private:
+  void use_whole(const std::vector<RecordId>& records);
   void add_scripts(const NamesRecords& service);
 
   const State& state_;
   const Account& account_;
+  const bool finds_writers_;
   Touched touched_;
   std::vector<Node> read_;
   Tags before_;  // only if scripts run

@@ -6,6 +6,7 @@
 
 #include "common/probe.h"
 #include "common/split_mix.h"
+#include "service/audit/member_writers.h"
 
 namespace steward::audit {
 namespace {
@@ -16,6 +17,14 @@ constexpr std::uint64_t kSettledForEach = 4;  // deletion
 
 // Mixing is one to one, so the position stands for the hash.
 RecordKey key_of_record(std::uint64_t record, BytesView name) { return {mix(record), name}; }
+
+// The MemberWriters of a record are an entry among the present ones. No record's name begins so.
+Bytes name_of_members(const RecordId& record) { return "m" + record.name; }
+
+const MemberUse* use_of(const RecordId& record, const MemberUses& members) {
+  const auto use = members.find(record.key);
+  return use == members.end() ? nullptr : &use->second;
+}
 
 bool uses_tags(const Account& account) { return account.rules().has(Feature::kWriterBesideValue); }
 
@@ -34,7 +43,13 @@ void LastWriters::note(const Touched& touched, Node update, const Account& accou
   std::set<RecordId> done;
   if (uses_records()) done.insert(touched.deletes.begin(), touched.deletes.end());
   for (const RecordId& record : touched.writes) {
-    if (!uses_records() || done.insert(record).second) note_one(record, update, account, tags);
+    if (uses_records() && !done.insert(record).second) continue;
+    if (const MemberUse* use = use_of(record, touched.members);
+        use != nullptr && !use->writes_whole) {
+      note_members(record, use->writes, update);
+    } else {
+      note_one(record, update, account, tags);
+    }
   }
   if (uses_records() && !touched.deletes.empty()) {
     // The pieces of one update must not all look at the same deletions.
@@ -48,6 +63,7 @@ void LastWriters::note(const Touched& touched, Node update, const Account& accou
 void LastWriters::note_one(const RecordId& record, std::uint64_t by, const Account& account,
                            NamesRecords* tags) {
   if (!record.name.empty()) {
+    forget_members(record, account);
     erase_unnamed(record.hash);
   } else if (!in_records(record.hash)) {
     return buckets_.put({record.hash, by}, account);
@@ -58,6 +74,23 @@ void LastWriters::note_one(const RecordId& record, std::uint64_t by, const Accou
   }
   present_->erase(key_of_record(record.hash, record.name));
   deleted_->erase(key_of_record(record.hash, record.name));
+}
+
+bool LastWriters::may_have_members(const Account& account) const {
+  return account.rules().has(Feature::kCollections) && present_->size() > 0;
+}
+
+void LastWriters::note_members(const RecordId& record, const std::set<Bytes>& members,
+                               Node update) {
+  const Bytes name = name_of_members(record);
+  MemberWriters writers(present_->get(key_of_record(record.hash, name)).value_or(""));
+  writers.note(members, update);
+  present_->put(key_of_record(record.hash, name), writers.encode());
+}
+
+void LastWriters::forget_members(const RecordId& record, const Account& account) {
+  if (!may_have_members(account)) return;
+  present_->erase(key_of_record(record.hash, name_of_members(record)));
 }
 
 void LastWriters::erase_unnamed(std::uint64_t record) {
@@ -121,25 +154,41 @@ std::optional<Node> LastWriters::writer(const RecordId& record, const Account& a
   return one && !one->is_over(account) ? one->update() : of_all_;
 }
 
-std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records, const Account& account,
+std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
+                                       const MemberUses& members, const Account& account,
                                        const TraceableService& service) const {
   if (records.empty()) return {};
   const auto* tags = uses_tags(account) ? dynamic_cast<const NamesRecords*>(&service) : nullptr;
-  return writers(records, account, [tags](const RecordId& record) {
+  return writers(records, members, account, [tags](const RecordId& record) {
     return tags == nullptr ? 0 : tags->tag_of(record);
   });
 }
 
-std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records, const Account& account,
+std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
+                                       const MemberUses& members, const Account& account,
                                        const Tags& tags) const {
   std::vector<Node> found;
   for (const RecordId& record : records) {
     const auto update = writer(record, account, tags);
     if (update || account.past()) found.push_back(update ? *update : *account.past());
   }
+  add_member_writers(records, members, account, found);
+  return found;
+}
+
+void LastWriters::add_member_writers(const std::vector<RecordId>& records,
+                                     const MemberUses& members, const Account& account,
+                                     std::vector<Node>& found) const {
+  std::set<BytesView> done;
+  for (const RecordId& record : records) {
+    if (!may_have_members(account) || record.name.empty() || done.contains(record.name)) continue;
+    const auto encoded = present_->get(key_of_record(record.hash, name_of_members(record)));
+    if (!encoded) continue;
+    done.insert(record.name);
+    MemberWriters(*encoded).add_writers(use_of(record, members), found);
+  }
   std::sort(found.begin(), found.end());
   found.erase(std::unique(found.begin(), found.end()), found.end());
-  return found;
 }
 
 bool LastWriters::all_before(Node end) const {

@@ -32,10 +32,14 @@ class LastWriters {
   void note(const Touched& touched, Node update, const Account& account, TraceableService& service);
   // Of all these records, each once, ascending. What nobody is known to have written counts as
   // written by the account's past, if there is one.
-  std::vector<Node> writers(const std::vector<RecordId>& records, const Account& account,
-                            const TraceableService& service) const;
-  std::vector<Node> writers(const std::vector<RecordId>& records, const Account& account,
-                            const Tags& tags) const;
+  std::vector<Node> writers(const std::vector<RecordId>& records, const MemberUses& members,
+                            const Account& account, const TraceableService& service) const;
+  std::vector<Node> writers(const std::vector<RecordId>& records, const MemberUses& members,
+                            const Account& account, const Tags& tags) const;
+  // Adds only the writers of members. `found` then has each writer once, ascending.
+  void add_member_writers(const std::vector<RecordId>& records, const MemberUses& members,
+                          const Account& account, std::vector<Node>& found) const;
+  void forget_members(const RecordId& record, const Account& account);
 
   // Lets all settled deletions go, so that equal histories give equal pages whenever each was made.
   void settle(const Account& account);
@@ -59,6 +63,8 @@ class LastWriters {
                              const Tags& tags) const;
   void note_one(const RecordId& record, std::uint64_t by, const Account& account,
                 NamesRecords* tags);
+  bool may_have_members(const Account& account) const;
+  void note_members(const RecordId& record, const std::set<Bytes>& members, Node update);
   void erase_unnamed(std::uint64_t record);
   bool load_page(PageKey page, std::optional<BytesView> encoded);
 

@@ -26,7 +26,7 @@ void name_last_writers(const Touched& touched, const State& state, const Account
     for (const Node writer : any) *response.add_read_any() = account.dependency(writer);
     name_reads(state.writers_of(touched.reads_beside, account), account, response);
   } else {
-    name_reads(state.writers_of(touched.reads, account), account, response);
+    name_reads(state.writers_of(touched.reads, account, touched.members), account, response);
   }
   if (touched.reads_all) response.add_read()->set_records(true);
 }

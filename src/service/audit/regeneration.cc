@@ -23,6 +23,7 @@ constexpr std::size_t kMostDifferentNamed = 100;
 std::vector<Expired> State::remove_expired(std::size_t most, const Account& account) {
   std::vector<Expired> removed = dynamic_cast<NamesRecords&>(*service).take_expired(most);
   for (const Expired& one : removed) {
+    writers.forget_members(one.record, account);
     // Its last writer has an entry already, or is unknown.
     if (!LastWriters::names_writer(one.tag, account)) continue;
     Touched removal;
@@ -36,6 +37,11 @@ State::RecordsOfService State::records_of_service() const {
   std::vector<Records*> all = service->records_of_state();
   if (dynamic_cast<NamesRecords*>(service.get()) == nullptr) return {std::move(all), {}};
   return {{all.front()}, {all.begin() + 1, all.end()}};
+}
+
+Records* State::records_of_members() const {
+  auto* const store = dynamic_cast<NamesRecords*>(service.get());
+  return store == nullptr ? nullptr : &store->records_of_members();
 }
 
 Bytes Executed::apply_to(State& state, const Account& account,
@@ -120,7 +126,8 @@ void Regeneration::seal() {
     pages.append(crypto::sha256(*content).view());
   }
   if (state_.writers.uses_records()) {
-    const auto [first, later] = state_.records_of_service();
+    auto [first, later] = state_.records_of_service();
+    if (Records* members = state_.records_of_members()) later.push_back(members);
     for (const Records* records : first) pages += records->digest();
     for (const Records* records : later) {
       if (records->size() > 0) pages += records->digest();

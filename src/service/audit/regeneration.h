@@ -18,8 +18,9 @@ struct State {
   LastWriters writers;
 
   State copy() const { return {service->clone(), writers}; }
-  std::vector<Node> writers_of(const std::vector<RecordId>& records, const Account& account) const {
-    return writers.writers(records, account, *service);
+  std::vector<Node> writers_of(const std::vector<RecordId>& records, const Account& account,
+                               const MemberUses& members = {}) const {
+    return writers.writers(records, members, account, *service);
   }
   void note(const Touched& touched, Node update, const Account& account) {
     writers.note(touched, update, account, *service);
@@ -41,6 +42,7 @@ struct State {
     std::vector<Records*> later;
   };
   RecordsOfService records_of_service() const;
+  Records* records_of_members() const;  // Null if the service has none.
   std::uint64_t unmoved_bytes() const { return service->unmoved_bytes() + writers.unmoved_bytes(); }
 };
 

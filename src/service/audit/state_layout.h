@@ -21,9 +21,14 @@ inline constexpr PageKey kHead = 14 * kPart;
 // Only a StoreWithoutGraph has this page. It holds the number at which the last graph has ended.
 inline constexpr PageKey kEndOfLastGraph = 15 * kPart;
 
+inline constexpr std::size_t kRecordsOfMembers = 6;
+inline constexpr std::size_t kRecordsOfStore = 7;
+
 // The number in AuditedService::records_of_state of the collection `own` of a key-value store.
-constexpr std::size_t records_of_base(std::size_t own) { return own == 0 ? 6 : 22 + own; }
+constexpr std::size_t records_of_base(std::size_t own) {
+  if (own == kRecordsOfMembers) return 35;
+  return own == 0 ? 6 : 22 + own;
+}
 constexpr std::size_t records_of_live(std::size_t own) { return own == 0 ? 9 : 26 + own; }
-inline constexpr std::size_t kRecordsOfStore = 6;
 
 }  // namespace steward::audit

@@ -15,7 +15,7 @@ std::vector<RecordId> without_names(const std::vector<std::uint64_t>& hashes) {
 Touched touched_by(const TraceableService& service, BytesView payload, Rules rules) {
   const auto* naming = dynamic_cast<const NamesRecords*>(&service);
   if (naming != nullptr && rules.has(Feature::kWholeKeyNames)) {
-    return naming->named_footprint(payload);
+    return naming->named_footprint(payload, rules);
   }
   const Footprint hashed = service.footprint(payload);
   return {.reads = without_names(hashed.reads),

@@ -8,6 +8,8 @@
 #include <compare>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <set>
 #include <vector>
 
 #include "common/bytes.h"
@@ -25,6 +27,15 @@ struct RecordId {
   auto operator<=>(const RecordId&) const = default;
 };
 
+// How a request uses a record of which it names members. A long name is given by its digest.
+struct MemberUse {
+  std::set<Bytes> reads;
+  std::set<Bytes> writes;
+  bool reads_whole = false;
+  bool writes_whole = false;  // It then reads the whole too.
+};
+using MemberUses = std::map<Bytes, MemberUse, std::less<>>;  // by RecordId::key
+
 // The members have the meaning of those of steward::Footprint.
 struct Touched {
   std::vector<RecordId> reads;
@@ -41,6 +52,8 @@ struct Touched {
   // reader needs only one, and the others.
   std::vector<RecordId> reads_any = {};
   std::vector<RecordId> reads_beside = {};
+  // These records are among `reads`. All others are used as a whole.
+  MemberUses members = {};
 };
 
 using Tags = std::function<std::uint64_t(const RecordId&)>;
@@ -66,8 +79,10 @@ class NamesRecords {
   virtual ~NamesRecords() = default;
 
   // The footprint of this payload with a name for each record. It must not depend on the service's
-  // rules, because the clones that execute the history again may have any.
-  virtual Touched named_footprint(BytesView payload) const = 0;
+  // own rules, because the clones that execute the history again may have any.
+  virtual Touched named_footprint(BytesView payload, Rules rules) const = 0;
+  // Those clones do not list these among the records of their state.
+  virtual Records& records_of_members() = 0;
 
   // The service keeps a number beside a record's value, as Records::tag does, so that noting the
   // last writer changes no second tree. set_tag is false where it cannot, as for a missing record.

@@ -11,6 +11,7 @@
 
 namespace steward::kv {
 
+std::span<const CommandSpec> collection_commands();
 std::span<const CommandSpec> expiry_commands();
 std::span<const CommandSpec> key_commands();
 std::span<const CommandSpec> message_commands();

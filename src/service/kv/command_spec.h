@@ -12,11 +12,13 @@
 #include "common/features.h"
 #include "common/time.h"
 #include "service/access/permit.h"
+#include "service/kv/key_type.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::kv {
 
 class Broker;
+class CollectionCall;
 class Keyspace;
 class Publisher;
 class ScriptStore;
@@ -47,16 +49,23 @@ struct Call {
   std::uint64_t& work;          // of the request so far; searches and metered commands add theirs
   std::uint64_t search_budget;  // KEYS says kSearchTooLong rather than cost more
   const Setting& setting;
+  std::uint64_t ordinal = 0;  // of the command in its request or script
+  std::optional<std::uint64_t> work_left_in_script = {};
 };
 using ReadHandler = void (*)(const Keyspace&, const Call&, Value& reply);
 using WriteHandler = void (*)(Keyspace&, const Call&, Value& reply);
+
+using CollectionHandler = void (*)(CollectionCall&, Value& reply);
+
+// Which arguments are members, in a command that touches only the members that it names.
+enum class Members : std::uint8_t { kUnnamed, kOne, kAll, kBeforeValues, kAfterScores };
 
 struct CommandSpec {
   std::string_view name = {};        // lower case; "client|id" for a subcommand
   int arity = 0;                     // counts the name; negative means at least that many
   std::string_view flags = {};       // separated by blanks, in Redis' words
   std::string_view categories = {};  // likewise: the access categories, without their "@"
-  int first_key = 0;                 // position of the first key, 0 when there is none
+  int first_key = 0;                 // position of the first key, 0 when none is fixed
   int last_key = 0;                  // negative counts from the end
   int key_step = 0;
   std::string_view key_access = {};  // of the keys, in Redis' words: "RO access"
@@ -75,6 +84,19 @@ struct CommandSpec {
   // Only a gateway sends such a command, in place of this one of Redis, whose permission it needs.
   std::string_view stands_for = {};
 
+  // The rest describes commands on collections.
+  CollectionHandler on_collections = nullptr;  // `read` or `write` calls it.
+  KeyType type = KeyType::kString;
+  int key_count_at = 0;  // The argument at this position says how many further keys follow it.
+  Members members = Members::kUnnamed;
+  bool blocks = false;             // A gateway waits while the reply is a null or a null array.
+  bool replies_at_length = false;  // Its reply may hold members or values.
+
+  bool has_keys() const { return first_key != 0 || key_count_at != 0; }
+  // It replaces its first key, and only reads the others.
+  bool stores() const { return on_collections != nullptr && name.ends_with("store"); }
+  // It takes a member from its first key, and adds it to the second.
+  bool moves() const { return on_collections != nullptr && last_key == 2 && !stores(); }
   bool runs_script() const { return name == "eval" || name == "evalsha"; }
 
   bool accepts(int argument_count) const {

@@ -1,6 +1,7 @@
 #include "service/kv/command_table.h"
 
 #include <algorithm>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -18,8 +19,8 @@ const std::vector<CommandSpec>& all_rows() {
   static const std::vector<CommandSpec> rows = [] {
     std::vector<CommandSpec> all;
     for (const auto group :
-         {expiry_commands(), key_commands(), message_commands(), number_commands(),
-          script_commands(), search_commands(), string_commands()}) {
+         {collection_commands(), expiry_commands(), key_commands(), message_commands(),
+          number_commands(), script_commands(), search_commands(), string_commands()}) {
       all.insert(all.end(), group.begin(), group.end());
     }
     std::ranges::sort(all, {}, [](const CommandSpec& spec) {
@@ -50,12 +51,14 @@ std::string lower_case(std::string_view text) {
 }
 
 const CommandSpec* find_command(std::string_view name) {
-  // Names are letters only, whose cases differ in one bit.
-  const auto same = [](char given, char lower) { return (given | 0x20) == lower; };
-  for (const CommandSpec& spec : all_rows()) {
-    if (std::ranges::equal(name, spec.name, same)) return &spec;
-  }
-  return nullptr;
+  constexpr std::size_t kLongestName = 32;
+  static const auto by_name = [] {
+    std::unordered_map<std::string_view, const CommandSpec*> all;
+    for (const CommandSpec& spec : all_rows()) all.emplace(spec.name, &spec);
+    return all;
+  }();
+  const auto found = by_name.find(lower_case(name.substr(0, kLongestName)));
+  return found == by_name.end() ? nullptr : found->second;
 }
 
 std::string unknown_command_error(const Command& command) {
@@ -94,9 +97,9 @@ bool is_of_newer_rules(const CommandSpec& spec, const Command& command) {
          parse_set_options(command, Rules::newest());
 }
 
-int declared_keys(const Command& script) {
-  const std::int64_t count = parse_integer(script.args(2)).value_or(0);
-  return count >= 0 && count <= script.args_size() - 3 ? static_cast<int>(count) : 0;
+int declared_keys(const Command& command, int position) {
+  const std::int64_t count = parse_integer(command.args(position)).value_or(0);
+  return count >= 0 && count < command.args_size() - position ? static_cast<int>(count) : 0;
 }
 
 bool returns_values(const CommandSpec& spec, const Command& command) {

@@ -30,22 +30,24 @@ std::optional<std::string> check_call(const Command& command, Rules rules);
 
 // Whether it is unknown to older rules, or has an option that is.
 bool is_of_newer_rules(const CommandSpec& spec, const Command& command);
-// How many keys a script is given, or 0 if the number is wrong.
-int declared_keys(const Command& script);
+// How many keys follow the number at this position, or 0 if the number is wrong.
+int declared_keys(const Command& command, int position = 2);
 bool returns_values(const CommandSpec& spec, const Command& command);  // one for each of its keys
 
 // Whether a command that writes leaves this one of its arguments unchanged.
 inline bool only_reads(const CommandSpec& spec, const Command& command, const Bytes& key) {
+  if (spec.stores()) return &key != &command.args(1);
   return spec.name == "copy" && &key == &command.args(1);
 }
 
 // Calls visit(key) for every key of a command that `spec` accepts.
 template <class Visit>
 void for_each_key(const CommandSpec& spec, const Command& command, Visit visit) {
-  for (int i = 0; spec.runs_script() && i < declared_keys(command); ++i) visit(command.args(3 + i));
-  if (spec.first_key == 0) return;
   const int last = spec.last_key < 0 ? command.args_size() + spec.last_key : spec.last_key;
-  for (int i = spec.first_key; i <= last; i += spec.key_step) visit(command.args(i));
+  for (int i = spec.first_key; i > 0 && i <= last; i += spec.key_step) visit(command.args(i));
+  const int count_at = spec.runs_script() ? 2 : spec.key_count_at;
+  const int declared = count_at == 0 ? 0 : declared_keys(command, count_at);
+  for (int i = 1; i <= declared; ++i) visit(command.args(count_at + i));
 }
 
 }  // namespace steward::kv

@@ -8,8 +8,7 @@
 namespace steward::kv {
 namespace {
 
-enum class Type : std::uint8_t { kString = 0 };
-
+constexpr std::uint8_t kFirstByte = 0;
 constexpr unsigned kSpreadBits = 21;
 
 // Agreed time never passes kLatestTime, so later deadlines need no order.
@@ -26,8 +25,8 @@ RecordKey in_index(RecordKey key, UnixMs deadline) {
 std::optional<UnixMs> Deadlines::of(RecordKey key) const {
   const auto encoded = empty() ? std::nullopt : attributes_.get(key);
   if (!encoded) return std::nullopt;
-  STEWARD_CHECK(encoded->size() == sizeof(Type) + sizeof(UnixMs));
-  return read_u64(*encoded, sizeof(Type));
+  STEWARD_CHECK(encoded->size() == sizeof kFirstByte + sizeof(UnixMs));
+  return read_u64(*encoded, sizeof kFirstByte);
 }
 
 void Deadlines::set(RecordKey key, std::optional<UnixMs> deadline) {
@@ -39,7 +38,7 @@ void Deadlines::set(RecordKey key, std::optional<UnixMs> deadline) {
     return;
   }
   Bytes encoded;
-  append_u8(encoded, static_cast<std::uint8_t>(Type::kString));
+  append_u8(encoded, kFirstByte);
   append_u64(encoded, *deadline);
   attributes_.put(key, encoded);
   index_.put(in_index(key, *deadline), {});

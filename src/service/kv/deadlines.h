@@ -34,8 +34,7 @@ class Deadlines {
   Records& index() { return index_; }
 
  private:
-  // The type of a key, in one byte, and its deadline. A key without attributes is a string that
-  // never expires, so such keys cost nothing here.
+  // A byte that is always 0, and the deadline. A key that never expires costs nothing here.
   Records attributes_;
   // Positions begin with the deadline, and end with bits of the key's own position.
   Records index_;

@@ -94,6 +94,7 @@ void run_getex(Keyspace& map, const Call& call, Value& reply) {
   const auto options = parse_getex_options(call.command);
   if (!options) return set_error(reply, kSyntaxError);
   if (!map.length(key_of(call))) return set_null(reply);
+  if (!check_string(map, call, reply)) return;
   std::optional<UnixMs> deadline;
   if (options->time != nullptr) {
     deadline = parse_deadline(map, call, *options->time, options->unit, Times::kPositive, reply);

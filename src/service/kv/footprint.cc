@@ -8,6 +8,7 @@
 
 #include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
+#include "service/kv/member_footprint.h"
 #include "service/kv/own_time.h"
 #include "service/kv/set_options.h"
 #include "service/kv/watch.h"
@@ -70,7 +71,7 @@ Touched footprint_in(const Keyspace& map, const Request& request, Rules rules, I
     if (spec.has_no_data || spec.runs_script()) continue;
     const bool writes = spec.write != nullptr;
     const bool reads = !writes || !is_blind(spec, command, rules);
-    if (spec.first_key == 0) {
+    if (!spec.has_keys()) {
       (writes ? touched.writes_all : touched.reads_all) = true;  // FLUSHALL; DBSIZE, KEYS, SCAN
       touched.makes_or_deletes |= writes;
     }
@@ -135,26 +136,30 @@ audit::RecordId KvStore::record_of(BytesView key) const {
   return {map_.hash(key), "k" + wire::brief_of(key), Bytes(key)};
 }
 
-audit::Touched KvStore::named_footprint(BytesView payload) const {
+audit::Touched KvStore::named_footprint(BytesView payload, Rules rules) const {
   Request request;
   if (!parse(payload, request)) return {};
-  auto touched = footprint_in<audit::Touched>(map_, request, Rules::newest(),
+  auto touched = footprint_in<audit::Touched>(map_, request, rules,
                                               [this](BytesView key) { return record_of(key); });
   for (const Bytes& entry : request.watches()) {
     touched.reads.push_back(record_of(Watch::decode(entry).key));
   }
+  bool names_members = false;
   for (const Command& command : request.commands()) {
-    if (check_call(command, Rules::newest())) continue;
+    if (check_call(command, rules)) continue;
     const CommandSpec& spec = *find_command(command.args(0));
-    if (spec.feature == Feature::kMessageLog) continue;  // Older versions do not know them.
+    if (spec.feature == Feature::kMessageLog) continue;  // These touch no key.
+    names_members |= spec.members != Members::kUnnamed;
     touched.runs_scripts |= spec.runs_script();
     touched.may_delete_any |= spec.write != nullptr && is_of_newer_rules(spec, command);
   }
-  // Beside other commands its keys are ordinary reads. A missing key is no alternative.
+  if (names_members) touched.members = member_uses(map_, request);
+  // Beside other commands its keys are ordinary reads. Only a string is an alternative.
   if (request.commands_size() == 1 && is_getany(request.commands(0)) && request.watches().empty()) {
     const Keyspace::OwnTimeScope scope(map_, own_time_of(map_, request, rules_));
     for (const audit::RecordId& record : touched.reads) {
-      (exists(record) ? touched.reads_any : touched.reads_beside).push_back(record);
+      (map_.type(record.key) == KeyType::kString ? touched.reads_any : touched.reads_beside)
+          .push_back(record);
     }
   }
   // A write also removes or keeps a deadline, and so decides whether the key is there later.
@@ -186,7 +191,7 @@ std::optional<Bytes> KvStore::without_forbidden(BytesView client, BytesView payl
 
 audit::Tags KvStore::saved_tags() const {
   return [this, values = map_.save().values](const audit::RecordId& record) {
-    return values.tag(map_.place_of(record.key));
+    return values.tag(map_.place_of(record.key)) & Keyspace::kTagMask;
   };
 }
 
@@ -225,11 +230,13 @@ BytesView KvStore::first_piece(BytesView payload, std::size_t bytes) const {
 }
 
 // A script that ends with an error keeps what it has written. DEL and UNLINK count as writes even
-// if the key was missing.
+// if the key was missing, and so do the commands that overwrite members.
 bool KvStore::is_kept(const Command& command, int index, const Value& reply) const {
   if (check_call(command, rules_)) return false;
   const CommandSpec& spec = *find_command(command.args(0));
   if (trace_.permit.check(spec, command)) return false;  // A gateway's filler gets no error.
+  if (spec.members != Members::kUnnamed && overwrites_members(spec, command))
+    return !reply.has_error();
   if (spec.write != nullptr && spec.name != "unlink" && is_of_newer_rules(spec, command)) {
     return trace_.has_changed.at(static_cast<std::size_t>(index));
   }

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 
+#include "service/collections/handlers.h"
 #include "service/kv/command_groups.h"
 #include "service/kv/command_table.h"
 #include "service/kv/storing.h"
@@ -14,13 +15,18 @@
 namespace steward::kv {
 namespace {
 
-// The caller has checked that there is room. The source exists, and is not the target.
+// The caller has checked that there is room. The source exists, and is not the target. Of a
+// collection it copies only the head, so the source has to give up its nodes.
 bool copy_key(Keyspace& map, const Call& call, Value& reply) {
   const Bytes& target = call.command.args(2);
   const Bytes value = map.get(key_of(call)).value_or("");
   charge_for_value(call, value.size());
   const Keyspace::Pair pair{target, value};
-  if (!map.put({&pair, 1})) return set_error(reply, kPageFull), false;
+  if (const KeyType type = map.stored_type(key_of(call)); type != KeyType::kString) {
+    map.put_collection(target, type, value, OldNodes::kDiscard);
+  } else if (!map.put({&pair, 1})) {
+    return set_error(reply, kPageFull), false;
+  }
   map.set_deadline(target, map.deadline(key_of(call)));
   return true;
 }
@@ -63,7 +69,8 @@ void run_exists(const Keyspace& map, const Call& call, Value& reply) {
 }
 
 void run_type(const Keyspace& map, const Call& call, Value& reply) {
-  reply.set_simple(map.length(key_of(call)) ? "string" : "none");
+  const auto type = map.type(key_of(call));
+  reply.set_simple(Bytes(type ? type_name(*type) : "none"));
 }
 
 void run_dbsize(const Keyspace& map, const Call& /*call*/, Value& reply) {
@@ -86,7 +93,7 @@ void run_rename(Keyspace& map, const Call& call, Value& reply) {
   if (target != key_of(call)) {
     if (!has_room_for_copy(map, call, false)) return set_error(reply, kOutOfMemory);
     if (!copy_key(map, call, reply)) return;
-    map.erase(key_of(call));
+    map.erase(key_of(call), OldNodes::kKeep);
   }
   only_new ? set_integer(reply, 1) : set_ok(reply);
 }
@@ -99,6 +106,11 @@ void run_copy(Keyspace& map, const Call& call, Value& reply) {
     return set_error(reply, "ERR source and destination objects are the same");
   }
   if (!map.length(key_of(call)) || (!replaces && map.length(target))) return set_integer(reply, 0);
+  if (map.is_collection(key_of(call))) {
+    CollectionCall::write_with(run_copy_collection, map, call, reply);
+    if (!reply.has_error()) map.set_deadline(target, map.deadline(key_of(call)));
+    return;
+  }
   if (!has_room_for_copy(map, call, true)) return set_error(reply, kOutOfMemory);
   if (copy_key(map, call, reply)) set_integer(reply, 1);
 }
@@ -224,7 +236,7 @@ constexpr auto kKeyCommands = std::to_array<CommandSpec>({
              .key_access = "RO",
              .group = "generic",
              .since = "1.0.0",
-             .summary = "Returns the type of a value: string, or none",
+             .summary = "Returns the type of a value, or none",
              .complexity = "O(log N)",
              .read = run_type}),
     many_keys({.name = "unlink",

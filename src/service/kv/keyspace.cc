@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "common/split_mix.h"
+#include "service/collections/collection.h"
 #include "service/kv/bounded_records.h"
 
 namespace steward::kv {
@@ -66,6 +67,7 @@ bool Keyspace::put(std::span<const Pair> pairs) {
   if (!buckets_.put(in_buckets)) return false;
   for (const auto& [key, value] : pairs) {
     tell(Write::kBeforeStore, key);
+    drop_collection(key, OldNodes::kDiscard);
     if (const auto record = in_records(key)) trees_->values.put(*record, value);
     if (has_expired(key)) trees_->deadlines.set(place_of(key), std::nullopt);
     note_write(Write::kPut, key, value);
@@ -87,13 +89,14 @@ bool Keyspace::append(BytesView key, BytesView suffix) {
 }
 
 // An expired key stays, because its tag has to be passed on when it is removed.
-bool Keyspace::erase(BytesView key) {
-  if (has_expired(key) || !erase_value(key)) return false;
+bool Keyspace::erase(BytesView key, OldNodes old_nodes) {
+  if (has_expired(key) || !erase_value(key, old_nodes)) return false;
   note_write(Write::kErase, key);
   return true;
 }
 
-bool Keyspace::erase_value(BytesView key) {
+bool Keyspace::erase_value(BytesView key, OldNodes old_nodes) {
+  drop_collection(key, old_nodes);
   if (has_deadlines()) trees_->deadlines.set(place_of(key), std::nullopt);
   const auto record = in_records(key);
   return record ? trees_->values.erase(*record) : buckets_.erase(key);
@@ -105,6 +108,8 @@ void Keyspace::clear() {
   if (!trees_) return;
   trees_->values.clear();
   trees_->deadlines.clear();
+  trees_->nodes.clear();
+  trees_->collections = 0;
   tell(Write::kClear, {});
 }
 
@@ -116,12 +121,13 @@ void Keyspace::note_write(Write write, BytesView key, BytesView value) {
 
 std::uint64_t Keyspace::tag(BytesView key) const {
   const auto record = in_records(key);
-  return record ? trees_->values.tag(*record) : 0;
+  return record ? trees_->values.tag(*record) & kTagMask : 0;
 }
 
 bool Keyspace::set_tag(BytesView key, std::uint64_t tag) {
   const auto record = in_records(key);
-  return record && trees_->values.set_tag(*record, tag);
+  const auto type = static_cast<std::uint64_t>(stored_type(key));
+  return record && trees_->values.set_tag(*record, type << kTagBits | tag);
 }
 
 void Keyspace::move_to_records(std::uint64_t bytes) {
@@ -132,12 +138,50 @@ void Keyspace::move_to_records(std::uint64_t bytes) {
   }
 }
 
+// --- collections
+
+KeyType Keyspace::stored_type(BytesView key) const {
+  if (!has_collections()) return KeyType::kString;
+  return static_cast<KeyType>(trees_->values.tag(place_of(key)) >> kTagBits);
+}
+
+std::optional<KeyType> Keyspace::type(BytesView key) const {
+  const KeyType stored = stored_type(key);
+  const bool exists = stored == KeyType::kString ? length(key).has_value() : !has_expired(key);
+  return exists ? std::optional(stored) : std::nullopt;
+}
+
+void Keyspace::put_collection(BytesView key, KeyType type, BytesView head, OldNodes old_nodes) {
+  tell(Write::kBeforeStore, key);
+  const RecordKey place = place_of(key);
+  const bool had_expired = has_expired(key);
+  if (had_expired) trees_->deadlines.set(place, std::nullopt);
+  if (had_expired || old_nodes == OldNodes::kDiscard) drop_collection(key, OldNodes::kDiscard);
+  trees_->values.put(place, head);
+  const bool is_new = stored_type(key) == KeyType::kString;
+  if (is_new) {
+    ++trees_->collections;
+    trees_->values.set_tag(place, static_cast<std::uint64_t>(type) << kTagBits | tag(key));
+  }
+  note_write(Write::kPutCollection, key, is_new ? type_name(type) : "");
+}
+
+// The head stays as a string, which the caller replaces or erases.
+void Keyspace::drop_collection(BytesView key, OldNodes old_nodes) {
+  if (stored_type(key) == KeyType::kString) return;
+  const RecordKey place = place_of(key);
+  if (old_nodes == OldNodes::kDiscard) {
+    std::vector<RecordNumber> below;
+    root_in_head(*trees_->values.get(place)).add_references(below);
+    trees_->nodes.discard(below);
+  }
+  trees_->values.set_tag(place, tag(key));
+  --trees_->collections;
+}
+
 // --- deadlines
 
-void Keyspace::advance_time(UnixMs now) {
-  counters_changed_ |= now > time_;
-  time_ = std::max(time_, now);
-}
+void Keyspace::advance_time(UnixMs now) { time_ = std::max(time_, now); }
 
 bool Keyspace::has_expired(BytesView key) const {
   const auto end = deadline(key);
@@ -162,7 +206,7 @@ void Keyspace::set_deadline(BytesView key, std::optional<UnixMs> deadline) {
 std::uint64_t Keyspace::remove(BytesView expired) {
   const std::uint64_t last_tag = tag(expired);
   tell(Write::kExpire, expired);
-  erase_value(expired);
+  erase_value(expired, OldNodes::kDiscard);
   return last_tag;
 }
 
@@ -173,7 +217,6 @@ std::uint64_t Keyspace::watch(BytesView key) {
   auto encoded = trees_->versions.get(place_of(key));
   if (!encoded) {
     append_u64(encoded.emplace(), ++versions_given_);
-    counters_changed_ = true;
     put_bounded(trees_->versions, place_of(key), *encoded, kMaxWatched, mix(versions_given_));
   }
   return 2 * read_u64(*encoded, 0) + (length(key) ? 1 : 0);
@@ -187,20 +230,20 @@ bool Keyspace::has_version(BytesView key, std::uint64_t version) const {
 void Keyspace::continue_from(const Keyspace& live) {
   time_ = live.time_;
   versions_given_ = live.versions_given_;
-  counters_changed_ = true;
+  saved_counters_.reset();
 }
 
 void Keyspace::continue_after_restore(UnixMs time, std::uint64_t versions_given) {
   time_ = std::max(time_, time);
   versions_given_ = std::max(versions_given_, versions_given);
-  counters_changed_ = true;
+  saved_counters_.reset();
   trees_->versions.clear();
 }
 
 // --- the limit
 
 MemoryFigures Keyspace::memory() const {
-  return {buckets_.used_bytes() + (trees_ ? trees_->values.bytes() : 0), limit_};
+  return {buckets_.used_bytes() + (trees_ ? trees_->values.bytes() + nodes().bytes() : 0), limit_};
 }
 
 void Keyspace::set_limit(std::uint64_t bytes) {
@@ -267,18 +310,30 @@ PageChanges Keyspace::collect() {
     std::optional<Bytes>& encoded = changes[kLimitPage];
     if (limit_ != 0) append_u64(encoded.emplace(), limit_);
   }
-  if (std::exchange(counters_changed_, false)) {
-    std::optional<Bytes>& encoded = changes[kCountersPage];
-    if (time_ == 0 && versions_given_ == 0) return changes;
-    append_u64(encoded.emplace(), time_);
-    append_u64(*encoded, versions_given_);
+  if (const Bytes now = counters_page(); std::exchange(saved_counters_, now) != now) {
+    changes[kCountersPage] = now.empty() ? std::nullopt : std::optional(now);
   }
   return changes;
 }
 
+// It has none, two or all five of its numbers.
+Bytes Keyspace::counters_page() const {
+  const bool has_all = has_collections() || (trees_ && nodes().counters().records_made > 0);
+  Bytes page;
+  if (!has_all && time_ == 0 && versions_given_ == 0) return page;
+  append_u64(page, time_);
+  append_u64(page, versions_given_);
+  if (!has_all) return page;
+  append_u64(page, trees_->collections);
+  append_u64(page, nodes().counters().records_made);
+  append_u64(page, nodes().counters().garbage_lists);
+  return page;
+}
+
 void Keyspace::mark_all_changed() {
   buckets_.mark_all_changed();
-  limit_changed_ = counters_changed_ = true;
+  limit_changed_ = true;
+  saved_counters_.reset();
 }
 
 bool Keyspace::load(const std::map<PageKey, Bytes>& pages) {
@@ -303,10 +358,19 @@ bool Keyspace::load_changes(const PageChanges& pages) {
 }
 
 bool Keyspace::load_counters(std::optional<BytesView> encoded) {
-  if (encoded && encoded->size() != sizeof time_ + sizeof versions_given_) return false;
-  time_ = encoded ? read_u64(*encoded, 0) : 0;
-  versions_given_ = encoded ? read_u64(*encoded, sizeof time_) : 0;
-  counters_changed_ = false;
+  constexpr std::size_t kWidth = sizeof(std::uint64_t);
+  const BytesView page = encoded.value_or("");
+  if (encoded && page.size() != 2 * kWidth && (!trees_ || page.size() != 5 * kWidth)) return false;
+  const auto number = [page](std::size_t index) {
+    return index * kWidth < page.size() ? read_u64(page, index * kWidth) : 0;
+  };
+  time_ = number(0);
+  versions_given_ = number(1);
+  if (trees_) {
+    trees_->collections = number(2);
+    nodes().counters() = {.records_made = number(3), .garbage_lists = number(4)};
+  }
+  saved_counters_ = counters_page();
   return true;
 }
 

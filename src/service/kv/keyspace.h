@@ -4,12 +4,17 @@
 // One thread.
 #pragma once
 
+#include "service/collections/node_store.h"
 #include "service/kv/deadlines.h"
 #include "service/kv/legacy/paged_map.h"
 #include "service/kv/write_observer.h"
 #include "steward/records.h"
 
 namespace steward::kv {
+
+// What becomes of the nodes of a collection whose head is replaced or erased. They are kept if the
+// caller has passed them on to another head, or has freed them.
+enum class OldNodes : std::uint8_t { kDiscard, kKeep };
 
 class Keyspace {
  public:
@@ -18,7 +23,7 @@ class Keyspace {
   static constexpr unsigned kBucketShift = 52;
 
   static constexpr PageKey kBuckets = PagedMap::kPages;
-  // It holds the time and the number of versions, and is absent while both are 0.
+  // It holds the time, the number of versions and the counters of collections, unless all are 0.
   static constexpr PageKey kCountersPage = kBuckets + 1;
   static constexpr PageKey kPages = kBuckets + 2;  // Loading ignores later ones.
   static constexpr std::uint64_t kMaxWatched = 1 << 16;
@@ -28,10 +33,12 @@ class Keyspace {
 
   void adopt_hash_key(BytesView key);  // as in HashKeyed
 
+  const HashKey& hash_key() const { return hash_key_; }
   std::uint64_t hash(BytesView key) const { return hash_of(hash_key_, key); }
 
   RecordKey place_of(BytesView key) const;  // in each tree
 
+  // The value of a collection is its head.
   std::optional<Bytes> get(BytesView key) const;
   std::optional<std::size_t> length(BytesView key) const;
   // As Records::scan; but all keys in a bucket have its first position, and it is visited whole.
@@ -42,11 +49,26 @@ class Keyspace {
   // As in PagedMap. A key keeps its deadline.
   [[nodiscard]] bool put(std::span<const Pair> pairs);
   [[nodiscard]] bool append(BytesView key, BytesView suffix);
-  bool erase(BytesView key);
+  bool erase(BytesView key, OldNodes old_nodes = OldNodes::kDiscard);
   void clear();
 
   std::uint64_t changes() const { return changes_; }  // It grows with each write to a key.
   void observe(WriteObserver* observer) { observer_ = observer; }  // Null ends it.
+
+  // --- Collections, which exist only once all buckets have moved.
+
+  bool has_collections() const { return trees_ && trees_->collections > 0; }
+  std::optional<KeyType> type(BytesView key) const;
+  KeyType stored_type(BytesView key) const;  // It ignores expiry, and is kString for a missing key.
+  bool is_collection(BytesView key) const {
+    return stored_type(key) != KeyType::kString && !has_expired(key);
+  }
+  void put_collection(BytesView key, KeyType type, BytesView head, OldNodes old_nodes);
+  void announce(BytesView key, KeyType type, std::string_view event) const {
+    if (observer_ != nullptr) observer_->on_event(key, type, event);
+  }
+  const NodeStore& nodes() const { return trees_->nodes; }
+  NodeStore& nodes() { return trees_->nodes; }
 
   // --- Deadlines, which need records.
 
@@ -87,7 +109,9 @@ class Keyspace {
   void continue_after_restore(UnixMs time, std::uint64_t versions_given);
   std::uint64_t versions_given() const { return versions_given_; }
 
-  // As in Records. A key in a bucket has no tag.
+  // As in Records. A key in a bucket has no tag. The higher bits of a stored tag hold the type.
+  static constexpr unsigned kTagBits = 60;
+  static constexpr std::uint64_t kTagMask = (std::uint64_t{1} << kTagBits) - 1;
   std::uint64_t tag(BytesView key) const;
   bool set_tag(BytesView key, std::uint64_t tag);
 
@@ -107,6 +131,8 @@ class Keyspace {
     Records values;
     Deadlines deadlines;
     Records versions;
+    NodeStore nodes;
+    std::uint64_t collections = 0;  // While there are none, no type has to be looked up.
   };
   Trees save() const { return *trees_; }
   void roll_back(const Trees& saved, std::uint64_t changes) {
@@ -115,7 +141,9 @@ class Keyspace {
   }
 
   // As in steward::StateMachine.
-  void use_records(const Records& empty) { trees_ = {empty, Deadlines(empty), empty}; }
+  void use_records(const Records& empty) {
+    trees_ = {empty, Deadlines(empty), empty, NodeStore(empty)};
+  }
   bool uses_records() const { return trees_.has_value(); }
   std::vector<Records*> records_of_state();  // The values come first.
   std::vector<Records*> records_by_key();    // those that hold a key at place_of()
@@ -138,7 +166,9 @@ class Keyspace {
   };
 
   std::optional<RecordKey> in_records(BytesView key) const;
-  bool erase_value(BytesView key);
+  bool erase_value(BytesView key, OldNodes old_nodes);
+  void drop_collection(BytesView key, OldNodes old_nodes);
+  Bytes counters_page() const;
   void note_write(Write write, BytesView key, BytesView value = {});
   void tell(Write write, BytesView key, BytesView value = {}) const {
     if (observer_ != nullptr) observer_->on_write(write, key, value);
@@ -153,7 +183,7 @@ class Keyspace {
   bool limit_changed_ = false;
   UnixMs time_ = 0;
   std::uint64_t versions_given_ = 0;
-  bool counters_changed_ = false;
+  std::optional<Bytes> saved_counters_ = "";  // It is nullopt if they have to be saved in any case.
   std::uint64_t changes_ = 0;
   std::optional<Trees> trees_;
   std::optional<Before> transaction_;

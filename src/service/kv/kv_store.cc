@@ -334,6 +334,7 @@ std::optional<UnixMs> KvStore::next_expiry(UnixMs after) const {
 
 std::vector<audit::Expired> KvStore::take_expired(std::size_t most) {
   std::vector<audit::Expired> removed;
+  if (has_garbage()) map_.nodes().free_garbage(most);
   if (!map_.has_deadlines()) return removed;
   Publisher publisher(map_, *broker_);
   for (const Bytes& key : map_.deadlines().expired(map_.time(), most)) {
@@ -426,6 +427,7 @@ std::vector<Records*> KvStore::records_of_state() {
   // Older versions give the next number to a restore. The stores that execute the history have no
   // log, and keep the oldest version.
   if (rules_.has(Feature::kMessageLog)) all.push_back(&broker_->records());
+  if (rules_.has(Feature::kCollections)) all.push_back(&records_of_members());
   return all;
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/features.h"
 #include "service/access/rule_table.h"
+#include "service/audit/state_layout.h"
 #include "service/audit/touched.h"
 #include "service/batch_budget.h"
 #include "service/guarded.h"
@@ -43,9 +44,11 @@ class KvStore : public TraceableService,
                 public Signals,
                 public Timed {
  public:
-  // The keys, values and deadlines are in the first so many collections of records_of_state(), and
-  // in these pages. The others hold what a replay of updates does without, such as the limit.
-  static constexpr std::size_t kRecordsOfData = 3;
+  // The keys, values and deadlines are in these collections of records_of_state(), and in these
+  // pages. The others hold what a replay of updates does without, such as the limit.
+  static bool are_records_of_data(std::size_t own) {
+    return own < 3 || own == audit::kRecordsOfMembers;
+  }
   static bool is_page_of_data(PageKey page) {
     return page < Keyspace::kBuckets || page == Keyspace::kCountersPage;
   }
@@ -77,7 +80,10 @@ class KvStore : public TraceableService,
 
   void advance_time(UnixMs now) override;
   void remove_expired() override { (void)take_expired(kRemovedEachBatch + earned_removals()); }
-  bool has_deadlines() const override { return map_.has_deadlines() || next_sweep(); }
+  bool has_deadlines() const override {
+    return map_.has_deadlines() || next_sweep() || has_garbage();
+  }
+  bool has_garbage() const override { return map_.uses_records() && map_.nodes().has_garbage(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
 
   std::uint64_t signal(wire::Signal which) const override;
@@ -114,7 +120,8 @@ class KvStore : public TraceableService,
     return map_.length(record.key).has_value();
   }
   Footprint footprint(BytesView payload) const override;
-  audit::Touched named_footprint(BytesView payload) const override;
+  audit::Touched named_footprint(BytesView payload, Rules rules) const override;
+  Records& records_of_members() override { return map_.nodes().records(); }
   std::uint64_t tag_of(const audit::RecordId& record) const override {
     return map_.tag(record.key);
   }

@@ -314,14 +314,14 @@ TEST(CommandTable, RowsAreConsistent) {
     EXPECT_EQ(spec.flags.starts_with("write") || is_ordered || spec.name == "publish",
               spec.write != nullptr)
         << spec.name;
-    EXPECT_EQ(spec.first_key == 0, spec.key_access.empty()) << spec.name;
+    EXPECT_EQ(!spec.has_keys(), spec.key_access.empty()) << spec.name;
     EXPECT_EQ(find_command(spec.name), &spec);
     // COMMAND does not show those that stand for another.
     EXPECT_NE(spec.summary.empty() || spec.group.empty() || spec.complexity.empty(),
               spec.stands_for.empty());
   }
   EXPECT_EQ(find_command("GeT"), find_command("get"));
-  EXPECT_EQ(find_command("hset"), nullptr);
+  EXPECT_EQ(find_command("xadd"), nullptr);
 }
 
 // Clients see this order in the reply to COMMAND.

@@ -30,6 +30,13 @@ inline constexpr std::string_view kPageFull =
 inline constexpr std::string_view kReplyTooLarge = "ERR reply would exceed the result limit";
 inline constexpr std::string_view kSearchTooLong =
     "ERR too many keys to search at once: use SCAN, or KEYS outside a transaction";
+inline constexpr std::string_view kTooManyMembers =
+    "ERR too many members for one command: use smaller ranges, fewer arguments, or a scan";
+inline constexpr std::string_view kStillMoving =
+    "ERR the state is still moving to disk: finish that with `steward rules --raise`";
+inline constexpr std::string_view kWrongType =
+    "WRONGTYPE Operation against a key holding the wrong kind of value";
+inline constexpr std::string_view kNotAFloat = "ERR value is not a valid float";
 inline constexpr std::string_view kTooManyWatched = "ERR a connection can watch at most 1024 keys";
 inline constexpr std::string_view kOutOfMemory =
     "OOM command not allowed when used memory > 'maxmemory'.";

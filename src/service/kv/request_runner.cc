@@ -31,8 +31,8 @@ constexpr int kMostPipelineParts = 32;
 
 // Kept free for each command of a transaction still to come, so that it can be told an error.
 constexpr std::size_t kReservePerCommand = 64;
-// No write replies with more than one value or a short list. A script is undone if its reply does
-// not fit.
+// No write replies with more than one value or a short list. A script or a command on collections
+// changes nothing if its reply does not fit.
 constexpr std::size_t kMaxWriteReply = limits::kMaxValueBytes + 1024;
 constexpr std::size_t kShortReplyBytes = 128;
 // A search stops when its reply is too large, so the whole size is a guess.
@@ -166,25 +166,37 @@ class Runner {
     const std::size_t in_reservation = room_in_reservation();
     const Outcome too_large =
         in_reservation < in_result ? Outcome::kBeyondReservation : Outcome::kNoRoom;
-    const Call call{command, std::min(in_result, in_reservation), work_, budget_.search, setting_};
+    const Call call{command,  std::min(in_result, in_reservation),
+                    work_,    budget_.search,
+                    setting_, static_cast<std::uint64_t>(response_.values_size())};
     if (problem) {
       set_error(reply, *problem);
     } else if (const auto refusal = check_permit(*spec, command)) {
       if (refuse(*refusal, command, reply) && is_whole_) return Outcome::kForbidden;
-    } else if (spec->read != nullptr) {
-      if (!try_read(*spec, call, reply)) return Outcome::kAwaitsTime;
-      if (reply.error() == kSearchTooLong) return Outcome::kSearchTooLong;
-      if (reply.error() == kReplyTooLarge) return too_large;
+    } else if (const auto end = try_permitted(*spec, call, too_large, reply)) {
+      return *end;
+    }
+    return reply.ByteSizeLong() <= call.reply_budget ? Outcome::kDone : too_large;
+  }
+
+  // Returns nullopt if the outcome depends on whether the reply fits.
+  std::optional<Outcome> try_permitted(const CommandSpec& spec, const Call& call, Outcome too_large,
+                                       Value& reply) {
+    Outcome end = Outcome::kDone;
+    if (spec.read != nullptr) {
+      end = try_read(spec, call, reply);
+      if (end == Outcome::kDone && reply.error() == kReplyTooLarge) return too_large;
     } else if constexpr (std::is_const_v<Map>) {
       set_error(reply, "ERR this query contains a command that writes");
     } else if (budget_.access == Access::kReadOnly) {
       set_error(reply, "NOPERM this client's key is read-only");
-    } else if (spec->runs_script()) {
-      if (const Outcome end = try_script(*spec, call, reply); end != Outcome::kDone) return end;
+    } else if (spec.runs_script()) {
+      end = try_script(spec, call, reply);
     } else {
-      return try_write(*spec, call, reply);
+      end = try_write(spec, call, reply);
+      if (spec.on_collections == nullptr) return end;
     }
-    return reply.ByteSizeLong() <= call.reply_budget ? Outcome::kDone : too_large;
+    return end == Outcome::kDone ? std::nullopt : std::optional(end);
   }
 
   // The history holds only commands that have passed, and has EVAL in place of EVALSHA.
@@ -199,16 +211,21 @@ class Runner {
     return true;
   }
 
-  // Returns false if a transaction that writes has met an overdue key.
-  bool try_read(const CommandSpec& spec, const Call& call, Value& reply) {
+  Outcome try_read(const CommandSpec& spec, const Call& call, Value& reply) {
     awaited_ = read_at_own_time(map_, spec, call, reply);
-    if (awaited_ == 0) return true;
+    if (awaited_ != 0 && waits_for_overdue_key()) return Outcome::kAwaitsTime;
+    if (reply.error() == kSearchTooLong) return Outcome::kSearchTooLong;
+    return is_whole_ && reply.error() == kTooManyMembers ? Outcome::kNoRoomInStore : Outcome::kDone;
+  }
+
+  // A read waits only in a transaction that writes.
+  bool waits_for_overdue_key() {
     probe<"read misses an overdue key">();
     if (!reads_wait_) {
       reads_wait_ = !std::is_const_v<Map> && budget_.access == Access::kReadWrite && is_whole_ &&
                     !setting_.is_replay && has_write(request_, setting_.rules);
     }
-    return !*reads_wait_;
+    return *reads_wait_;
   }
 
   Outcome try_script(const CommandSpec& spec, const Call& call, Value& reply) {
@@ -230,7 +247,8 @@ class Runner {
     }
     if (setting_.publisher != nullptr) setting_.publisher->begin_command(spec.name);
     spec.write(map_, call, reply);
-    const bool is_too_large = reply.error() == kValueTooLarge || reply.error() == kPageFull;
+    const bool is_too_large = reply.error() == kValueTooLarge || reply.error() == kPageFull ||
+                              reply.error() == kTooManyMembers || reply.error() == kStillMoving;
     return is_whole_ && is_too_large ? Outcome::kNoRoomInStore : Outcome::kDone;
   }
 

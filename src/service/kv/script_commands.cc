@@ -38,19 +38,28 @@ constexpr std::uint64_t kLargestRewrittenBytes = 8192;
 // These undo the script. Scripts for Redis do not expect them, and the history is executed again
 // without maxmemory, so no script may act on one.
 constexpr std::array kErrorsOfLimits = {kOutOfMemory,   kKeyTooLarge,   kValueTooLarge,
-                                        kReplyTooLarge, kSearchTooLong, kPatternTooLarge};
+                                        kReplyTooLarge, kSearchTooLong, kPatternTooLarge,
+                                        kTooManyMembers};
 
 // NOLINTBEGIN(misc-no-recursion): replies nest, to a limited depth.
 
+Values* elements_of(Value& value) {
+  if (value.has_map()) return value.mutable_map();
+  if (value.has_set()) return value.mutable_set();
+  if (value.has_pairs()) return value.mutable_pairs();
+  return value.has_array() ? value.mutable_array() : nullptr;
+}
+
 Reply to_script(Value& value) {
+  if (value.has_real()) return {Reply::Kind::kBulk, value.real()};
   if (value.has_integer()) return {Reply::Kind::kInteger, {}, value.integer()};
   if (value.has_bulk()) return {Reply::Kind::kBulk, std::move(*value.mutable_bulk())};
   if (value.has_simple()) return {Reply::Kind::kStatus, value.simple()};
   if (value.has_error()) return {Reply::Kind::kError, value.error()};
-  if (!value.has_array()) return {};
+  Values* const elements = elements_of(value);
+  if (elements == nullptr) return {};
   Reply array{Reply::Kind::kArray};
-  for (Value& one : *value.mutable_array()->mutable_values())
-    array.elements.push_back(to_script(one));
+  for (Value& one : *elements->mutable_values()) array.elements.push_back(to_script(one));
   return array;
 }
 
@@ -96,7 +105,7 @@ class ScriptCommands {
       set_error(reply, "ERR Unknown Redis command called from script");
     } else if (!spec->accepts(command.args_size())) {
       set_error(reply, "ERR Wrong number of args calling Redis command from script");
-    } else if (spec->flags.starts_with("noscript")) {
+    } else if (has_word(spec->flags, "noscript")) {
       set_error(reply, "ERR This Redis command is not allowed from script");
     } else if (const auto problem = check_call(command, setting_.rules)) {
       set_error(reply, *problem);
@@ -104,7 +113,11 @@ class ScriptCommands {
       refusal->set_in_script(true);
       return {Reply::Kind::kLimit, setting_.refusals->add(*refusal)};
     } else {
-      execute(*spec, {command, kMostReplyBytesInScript, work, kMaxBatchWork, setting_}, reply);
+      const auto left =
+          static_cast<std::uint64_t>(std::max<std::int64_t>(script::hooks::host.work_left, 0));
+      execute(*spec,
+              {command, kMostReplyBytesInScript, work, kMaxBatchWork, setting_, ++executed_, left},
+              reply);
       // A search stops once it has passed the budget, so such a reply is incomplete.
       if (reply.ByteSizeLong() > kMostReplyBytesInScript) set_error(reply, kReplyTooLarge);
     }
@@ -164,7 +177,7 @@ class ScriptCommands {
     const bool has_changed = map_.changes() != changes;
     call.work += kPricePerWrite * (map_.changes() - changes);
     RequestTrace::Touches& touches = setting_.trace->scripts;
-    const bool is_of_all = spec.first_key == 0 && !spec.has_no_data;
+    const bool is_of_all = !spec.has_keys() && !spec.has_no_data;
     touches.reads_all |= is_of_all && spec.read != nullptr;
     writes_all_ |= is_of_all && has_changed;
     for_each_key(spec, call.command, [&](const Bytes& key) {
@@ -177,6 +190,7 @@ class ScriptCommands {
   Setting setting_;
   std::set<Bytes> writes_;
   bool writes_all_ = false;
+  std::uint64_t executed_ = 0;
 };
 
 bool check_allowed(const Call& call, const Bytes& digest, Value& reply) {
@@ -259,10 +273,7 @@ void run_eval(Keyspace& map, const Call& call, Value& reply) {
   const Bytes digest = is_named ? lower_case(given) : crypto::sha1_hex(given);
   if (!ScriptStore::is_digest(digest)) return set_error(reply, kNoScript);
   if (!check_key_count(call.command, reply) || !check_allowed(call, digest, reply)) return;
-  if (map.unmoved_bytes() > 0) {
-    return set_error(
-        reply, "ERR the state is still moving to disk: finish that with `steward rules --raise`");
-  }
+  if (map.unmoved_bytes() > 0) return set_error(reply, kStillMoving);
   const auto source = is_named ? call.setting.scripts->find(digest) : given;
   source ? run_source(map, call, digest, *source, reply) : set_error(reply, kNoScript);
 }

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <cerrno>
 #include <cstdint>
-#include <cstdlib>
 #include <optional>
 #include <span>
 #include <string>
@@ -18,13 +16,11 @@
 #include "service/kv/keyspace.h"
 #include "service/kv/reply.h"
 #include "service/kv/request_runner.h"
+#include "service/kv/scan_options.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
 namespace {
-
-// One call of SCAN returns no more keys than this many bytes hold, or one bucket.
-constexpr std::size_t kScanBytes = 256 << 10;
 
 // If a rule hides keys, one SCAN pays for so many, and covers the positions that hold at most half
 // as many on average. Neither its cursor nor its cost then tells where a hidden key lies, and so
@@ -67,11 +63,13 @@ class Search {
     return ++checked_ > (is_long && work_ >= kMaxRequestWork ? 1 : kKeysOfFilteredScan);
   }
 
-  bool finds(BytesView key) {
+  bool finds(BytesView key, const std::optional<std::string>& type = std::nullopt) {
     work_ += per_key_ + per_byte_ * key.size();
     if (!glob_.matches(key)) return false;
     if (map_.has_deadlines()) work_ += kPerKeyOnDisk;
-    return !map_.has_expired(key);
+    if (map_.has_expired(key)) return false;
+    if (type && map_.has_collections()) work_ += kPerKeyOnDisk;
+    return !type || *type == type_name(map_.stored_type(key));
   }
 
  private:
@@ -89,48 +87,6 @@ class Search {
   std::uint64_t& work_;
   std::uint64_t checked_ = 0;
 };
-
-struct ScanOptions {
-  std::string_view pattern = "*";
-  std::string type = "string";
-  std::int64_t count = 10;
-};
-
-// False with the error in `reply`.
-bool parse_scan_options(const Command& command, ScanOptions& options, Value& reply) {
-  for (int i = 2; i < command.args_size(); i += 2) {
-    const std::string word = lower_case(command.args(i));
-    const bool has_operand = i + 1 < command.args_size();
-    if (word == "count" && has_operand) {
-      const auto count = parse_integer(command.args(i + 1));
-      if (!count) return set_error(reply, kNotAnInteger), false;
-      if (*count < 1) return set_error(reply, kSyntaxError), false;
-      options.count = *count;
-    } else if (word == "match" && has_operand) {
-      options.pattern = command.args(i + 1);
-      if (options.pattern.size() > limits::kMaxKeyBytes) {
-        return set_error(reply, kPatternTooLarge), false;
-      }
-    } else if (word == "type" && has_operand) {
-      options.type = lower_case(command.args(i + 1));
-    } else {
-      return set_error(reply, kSyntaxError), false;
-    }
-  }
-  return true;
-}
-
-// Unsigned decimal in the way of strtoul as Redis uses it for cursors.
-std::optional<std::uint64_t> parse_cursor(const std::string& text) {
-  const bool blank =
-      !text.empty() && std::string_view(" \t\n\v\f\r").find(text[0]) != std::string_view::npos;
-  if (blank) return std::nullopt;
-  char* end = nullptr;
-  errno = 0;
-  const std::uint64_t cursor = std::strtoull(text.c_str(), &end, 10);
-  if (*end != '\0' || errno == ERANGE) return std::nullopt;
-  return cursor;
-}
 
 // A cursor is the number of a bucket; or, counted from behind these, the upper part of a position:
 // few enough bits for clients that hold it in a double.
@@ -162,9 +118,9 @@ std::uint64_t end_of_filtered_scan(const Keyspace& map, const Search& search, st
 // iteration sees every key that stays.
 void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   const auto cursor = parse_cursor(call.command.args(1));
-  if (!cursor) return set_error(reply, "ERR invalid cursor");
+  if (!cursor) return set_error(reply, kInvalidCursor);
   ScanOptions options;
-  if (!parse_scan_options(call.command, options, reply)) return;
+  if (!parse_scan_options(call.command, Scanned::kKeys, options, reply)) return;
   Values& parts = *reply.mutable_array();
   Value& next = *parts.add_values();
   Values& keys = *parts.add_values()->mutable_array();
@@ -189,7 +145,7 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
     }
     last = key.position;
     seen += static_cast<int>(is_visible);
-    if (!is_visible || !search.finds(key.name) || options.type != "string") return true;
+    if (!is_visible || !search.finds(key.name, options.type)) return true;
     keys.add_values()->set_bulk(Bytes(key.name));
     bytes += key.name.size();
     return true;

@@ -14,6 +14,12 @@ namespace steward::kv {
 
 inline const Bytes& key_of(const Call& call) { return call.command.args(1); }
 
+// Returns false, with the error in `reply`, if the key holds a collection.
+inline bool check_string(const Keyspace& map, const Call& call, Value& reply) {
+  if (map.is_collection(key_of(call))) return set_error(reply, kWrongType), false;
+  return true;
+}
+
 // The keys keep their deadlines. On failure the reply says why.
 inline bool store(Keyspace& map, std::span<const Keyspace::Pair> pairs, Value& reply) {
   if (!map.has_room(pairs)) return set_error(reply, kOutOfMemory), false;

@@ -33,6 +33,7 @@ bool condition_holds(const Keyspace& map, BytesView key, const SetOptions& optio
 }
 
 void run_get(const Keyspace& map, const Call& call, Value& reply) {
+  if (!check_string(map, call, reply)) return;
   if (encoded_bytes(map, key_of(call)) > call.reply_budget) return set_error(reply, kReplyTooLarge);
   set_value(reply, map.get(key_of(call)));
 }
@@ -40,16 +41,19 @@ void run_get(const Keyspace& map, const Call& call, Value& reply) {
 void run_mget(const Keyspace& map, const Call& call, Value& reply) {
   std::size_t bytes = 0;
   for (int i = 1; i < call.command.args_size(); ++i) {
-    bytes += field_bytes(encoded_bytes(map, call.command.args(i)));
+    const Bytes& key = call.command.args(i);
+    bytes += field_bytes(map.is_collection(key) ? field_bytes(0) : encoded_bytes(map, key));
   }
   if (field_bytes(bytes) > call.reply_budget) return set_error(reply, kReplyTooLarge);
   Values& values = *reply.mutable_array();
   for (int i = 1; i < call.command.args_size(); ++i) {
-    set_value(*values.add_values(), map.get(call.command.args(i)));
+    const Bytes& key = call.command.args(i);
+    set_value(*values.add_values(), map.is_collection(key) ? std::nullopt : map.get(key));
   }
 }
 
 void run_strlen(const Keyspace& map, const Call& call, Value& reply) {
+  if (!check_string(map, call, reply)) return;
   set_integer(reply, static_cast<std::int64_t>(map.length(key_of(call)).value_or(0)));
 }
 
@@ -58,6 +62,7 @@ void run_getrange(const Keyspace& map, const Call& call, Value& reply) {
   const auto start = parse_integer(call.command.args(2));
   const auto end = parse_integer(call.command.args(3));
   if (!start || !end) return set_error(reply, kNotAnInteger);
+  if (!check_string(map, call, reply)) return;
   const Bytes value = map.get(key_of(call)).value_or("");
   charge_for_value(call, value.size());
   const auto place = [&value](std::int64_t given) {
@@ -78,6 +83,8 @@ void run_set(Keyspace& map, const Call& call, Value& reply) {
     deadline = parse_deadline(map, call, *options->time, options->unit, Times::kPositive, reply);
     if (!deadline) return;
   }
+  const bool reads_value = options->get || options->only_equal_to != nullptr;
+  if (reads_value && !check_string(map, call, reply)) return;
   const bool refused = !condition_holds(map, key_of(call), *options);
   if (options->get || refused)
     set_value(reply, options->get ? map.get(key_of(call)) : std::nullopt);
@@ -96,6 +103,7 @@ void run_setnx(Keyspace& map, const Call& call, Value& reply) {
 }
 
 void run_getset(Keyspace& map, const Call& call, Value& reply) {
+  if (!check_string(map, call, reply)) return;
   set_value(reply, map.get(key_of(call)));
   replace(map, key_of(call), call.command.args(2), reply);
 }
@@ -125,6 +133,7 @@ void run_msetnx(Keyspace& map, const Call& call, Value& reply) {
 }
 
 void run_append(Keyspace& map, const Call& call, Value& reply) {
+  if (!check_string(map, call, reply)) return;
   const auto length = map.length(key_of(call));
   const Bytes& suffix = call.command.args(2);
   const std::size_t size = length.value_or(0) + suffix.size();
@@ -140,6 +149,7 @@ void run_setrange(Keyspace& map, const Call& call, Value& reply) {
   const Bytes& part = call.command.args(3);
   if (!offset) return set_error(reply, kNotAnInteger);
   if (*offset < 0) return set_error(reply, "ERR offset is out of range");
+  if (!check_string(map, call, reply)) return;
   if (part.empty()) {
     return set_integer(reply, static_cast<std::int64_t>(map.length(key_of(call)).value_or(0)));
   }
@@ -153,11 +163,13 @@ void run_setrange(Keyspace& map, const Call& call, Value& reply) {
 }
 
 void run_getdel(Keyspace& map, const Call& call, Value& reply) {
+  if (!check_string(map, call, reply)) return;
   set_value(reply, map.get(key_of(call)));
   map.erase(key_of(call));
 }
 
 void run_delifeq(Keyspace& map, const Call& call, Value& reply) {
+  if (!check_string(map, call, reply)) return;
   const bool is_equal = has_value(map, key_of(call), call.command.args(2));
   set_integer(reply, is_equal && map.erase(key_of(call)) ? 1 : 0);
 }

@@ -4,13 +4,15 @@
 #include <cstdint>
 
 #include "common/bytes.h"
+#include "service/kv/key_type.h"
 
 namespace steward::kv {
 
 enum class Write : std::uint8_t {
-  kBeforeStore,  // It precedes each of the next two.
+  kBeforeStore,  // It precedes each of the next three.
   kPut,
   kAppend,
+  kPutCollection,
   kErase,
   kExpire,  // An expired key is about to be removed.
   kSetDeadline,
@@ -21,8 +23,10 @@ enum class Write : std::uint8_t {
 class WriteObserver {
  public:
   virtual ~WriteObserver() = default;
-  // Only kPut has a value.
+  // kPut has the value. kPutCollection has the name of the type, if the key did not have it before.
   virtual void on_write(Write write, BytesView key, BytesView value) = 0;
+  // A command on a collection names its keyspace notification itself.
+  virtual void on_event(BytesView key, KeyType type, std::string_view event) = 0;
 };
 
 }  // namespace steward::kv

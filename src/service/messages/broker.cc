@@ -240,7 +240,7 @@ void Broker::announce(Message::Kind kind) {
 
 void Broker::note_adoption(std::uint64_t lowest_rank) {
   head_.set_removed_before(std::max(removed_before(), lowest_rank));
-  if (topics().has_prefixes()) announce(Message::REPLACED);
+  if (topics().has_prefixes() || topics().has_awaited_keys()) announce(Message::REPLACED);
 }
 
 void Broker::set_source(std::uint64_t first, std::uint64_t end, BytesView source) {

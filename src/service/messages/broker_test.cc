@@ -35,7 +35,7 @@ class Messages : public GuardedStoreTest {
     next.run(store_);
     return next.seen[handle];
   }
-  std::uint64_t logged() { return store_.records_of_state().back()->size(); }
+  std::uint64_t logged() { return store_.records_of_state().at(5)->size(); }
 
   TestFollower follower_;
   std::uint64_t last_id_ = 0;

@@ -1,5 +1,7 @@
 #include "service/messages/publisher.h"
 
+#include "common/probe.h"
+
 namespace steward::kv {
 namespace {
 
@@ -31,6 +33,7 @@ void Publisher::commit() {
 }
 
 void Publisher::on_write(Write write, BytesView key, BytesView value) {
+  if (write == Write::kPutCollection) wake_waiters(key, value);
   if (events_.bits == 0 && !broker_.topics().has_prefixes()) return;
   switch (write) {
     case Write::kBeforeStore:
@@ -42,6 +45,7 @@ void Publisher::on_write(Write write, BytesView key, BytesView value) {
       return;
     case Write::kPut:
     case Write::kAppend:
+    case Write::kPutCollection:
       return on_stored(write, key, value);
     case Write::kErase:
       return on_erased(key);
@@ -58,12 +62,25 @@ void Publisher::on_write(Write write, BytesView key, BytesView value) {
   }
 }
 
+// The class of a type's events is the first letter of its name.
+void Publisher::on_event(BytesView key, KeyType type, std::string_view event) {
+  notify(type_name(type).front(), event, key);
+}
+
+void Publisher::wake_waiters(BytesView key, BytesView new_type) {
+  const bool can_pop =
+      new_type == type_name(KeyType::kList) || new_type == type_name(KeyType::kSortedSet);
+  if (!can_pop || !broker_.topics().is_awaited(key)) return;
+  probe<"awaited key becomes ready">();
+  add(Message::READY, key).set_value(Bytes(new_type));
+}
+
 void Publisher::on_stored(Write write, BytesView key, BytesView value) {
   if (broker_.topics().wants_key(key)) {
     Message& change = add(Message::PUT, key);
     if (write == Write::kPut) {
       change.set_value(Bytes(value));
-    } else if (map_.length(key) <= kLongestAppendedValue) {
+    } else if (write == Write::kAppend && map_.length(key) <= kLongestAppendedValue) {
       change.set_value(map_.get(key).value_or(""));
     }
   }
@@ -71,7 +88,7 @@ void Publisher::on_stored(Write write, BytesView key, BytesView value) {
     renamed_to_ = key;  // Redis tells of the old name first.
   } else if (command_ == "copy") {
     notify('g', "copy_to", key);
-  } else {
+  } else if (write != Write::kPutCollection) {
     notify('$', event_of_string_command(command_), key);
   }
 }

@@ -35,6 +35,8 @@ class Publisher final : private WriteObserver {
 
  private:
   void on_write(Write write, BytesView key, BytesView value) override;
+  void on_event(BytesView key, KeyType type, std::string_view event) override;
+  void wake_waiters(BytesView key, BytesView new_type);
   void on_stored(Write write, BytesView key, BytesView value);
   void on_erased(BytesView key);
   void on_expired(BytesView key);

@@ -60,6 +60,7 @@ BytesView wild_part(const Topic& topic) {
 
 void TopicIndex::add(const Topic& topic, Ref ref, std::uint64_t counted) {
   if (topic.kind() == Topic::PREFIX) prefixes_.insert(ref);
+  if (topic.kind() == Topic::KEY) awaited_.insert(ref);
   Node& node = of(topic.kind())[Bytes(beginning_of(topic))];
   if (is_plain(topic)) {
     node.plain[ref] = counted;
@@ -71,6 +72,7 @@ void TopicIndex::add(const Topic& topic, Ref ref, std::uint64_t counted) {
 
 void TopicIndex::remove(const Topic& topic, Ref ref) {
   prefixes_.erase(ref);
+  awaited_.erase(ref);
   Nodes& nodes = of(topic.kind());
   const auto found = nodes.find(beginning_of(topic));
   if (found == nodes.end()) return;
@@ -100,16 +102,25 @@ std::vector<std::uint64_t> TopicIndex::matches(Slot follower, const Message& mes
     });
     return false;
   };
+  const auto collect_exact = [&](const Nodes& nodes) {
+    if (const auto node = nodes.find(message.name()); node != nodes.end())
+      collect(node->second, {});
+  };
+  const auto collect_all = [&](const std::set<Ref>& refs) {
+    std::for_each(refs.lower_bound(first), refs.lower_bound(end),
+                  [&](Ref ref) { ids.push_back(ref.second); });
+  };
   const Message::Kind kind = message.kind();
   if (kind == Message::PUBLISHED) {
-    const auto exact = of(Topic::CHANNEL).find(message.name());
-    if (exact != of(Topic::CHANNEL).end()) collect(exact->second, {});
+    collect_exact(of(Topic::CHANNEL));
     find_beginning(of(Topic::PATTERN), message.name(), work, collect);
   } else if (kind == Message::PUT || kind == Message::DELETED) {
     find_beginning(of(Topic::PREFIX), message.name(), work, collect);
+  } else if (kind == Message::READY) {
+    collect_exact(of(Topic::KEY));
   } else if (kind != Message::MARKER) {
-    std::for_each(prefixes_.lower_bound(first), prefixes_.lower_bound(end),
-                  [&](Ref ref) { ids.push_back(ref.second); });
+    collect_all(prefixes_);
+    if (kind == Message::REPLACED) collect_all(awaited_);
   }
   work += kPricePerTopic * ids.size();
   return ids;

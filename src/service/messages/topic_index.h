@@ -32,6 +32,8 @@ class TopicIndex {
   bool wants_channel(BytesView channel) const;
   bool wants_key(BytesView key) const;
   bool has_prefixes() const { return !prefixes_.empty(); }
+  bool is_awaited(BytesView key) const { return of(Topic::KEY).contains(key); }
+  bool has_awaited_keys() const { return !awaited_.empty(); }
 
   // The ids of this follower's subscriptions that match, in the order of delivery.
   std::vector<std::uint64_t> matches(Slot follower, const Message& message,
@@ -60,6 +62,7 @@ class TopicIndex {
 
   std::array<Nodes, Topic::Kind_ARRAYSIZE> nodes_;
   std::set<Ref> prefixes_;
+  std::set<Ref> awaited_;
 };
 
 }  // namespace steward::kv

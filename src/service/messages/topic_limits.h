@@ -32,7 +32,8 @@ inline std::optional<std::string_view> check_topic(const Topic& topic) {
       topic.login().credential().size() > limits::kMaxUserBytes) {
     return "ERR malformed request";
   }
-  if (topic.kind() != Topic::CHANNEL && topic.name().size() > kMaxPatternBytes) {
+  const bool is_exact = topic.kind() == Topic::CHANNEL || topic.kind() == Topic::KEY;
+  if (!is_exact && topic.name().size() > kMaxPatternBytes) {
     return "ERR pattern or prefix exceeds 256 bytes";
   }
   if (topic.name().size() > kMaxChannelBytes) return kChannelTooLong;
