@@ -56,6 +56,10 @@ struct Message {
   bool answerable = true;
   // True: a Status is answered without batches if the first one that `from` lacks is discarded.
   bool stops_at_gap = false;
+  // If this is true, every vote of an upcoming view makes the core ask for that view, and a peer
+  // that asks again too early is reminded later. Sites need this, because they do not speak
+  // unasked.
+  bool pursues_view = false;
 };
 
 struct Received {

@@ -115,7 +115,7 @@ void LeaderCore::on_timer(TimerId timer, Actions& actions) {
   if (tick.speak || (unfinished && !incarnations_.voting())) status_.broadcast(actions);
   if (tick.stuck) checkpoints_.request_snapshot(actions);
   status_.forget_asked();
-  view_changer_.tick();
+  view_changer_.tick(actions);
   batches_.tick(actions);
 }
 

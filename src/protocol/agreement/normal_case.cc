@@ -62,6 +62,8 @@ bool NormalCase::admit(const Ballot& ballot, PeerId from, Actions& actions) {
 }
 
 void NormalCase::on_proposal(const Ballot& ballot, const Message& message, Actions& actions) {
+  // The sender may have another role in its own view. Among three peers, both others may.
+  if (message.pursues_view) status_.ask_about_view(message.from, ballot.view, actions);
   if (message.from != view_.leader()) return rejections_.increment(counters::kNotLeader);
   if (!message.batch || message.batch->digest != ballot.digest) {
     return rejections_.increment(counters::kMalformed);
@@ -89,6 +91,7 @@ void NormalCase::on_proposal(const Ballot& ballot, const Message& message, Actio
 }
 
 void NormalCase::on_accept(const Ballot& ballot, const Message& message, Actions& actions) {
+  if (message.pursues_view) status_.ask_about_view(message.from, ballot.view, actions);
   if (message.from == view_.leader()) return rejections_.increment(counters::kLeaderVote);
   if (!admit(ballot, message.from, actions)) return;
   Slot& slot = log_.at(ballot.sequence);

@@ -14,6 +14,8 @@ namespace {
 
 // One peer is shown the installed view and its proof at most once in so many ticks.
 constexpr std::uint32_t kTicksBetweenProofs = 5;
+// This mark shares a number with those ticks, because the format of a saved core is fixed.
+constexpr std::uint32_t kHasAskedAgain = 1U << 31U;
 // For so many ticks, a leader tries to make its view without peers that have ever lost their state.
 // Two ticks span a whole interval of the status exchange.
 constexpr std::uint32_t kTicksForOthers = 2;
@@ -165,7 +167,14 @@ void ViewChanger::on_status(const Message& message, Actions& actions) {
     return;
   }
   const bool lacks_view = status.view() < view || (status.view() == view && status.changing());
-  if (!lacks_view || !shown_.emplace(peer, kTicksBetweenProofs).second) return;
+  if (const auto shown = shown_.find(peer); shown != shown_.end()) {
+    // A site drops the proof while it lacks its state, and asks only once when it has that.
+    shown->second &= ~kHasAskedAgain;
+    if (lacks_view && message.pursues_view) shown->second |= kHasAskedAgain;
+    return;
+  }
+  if (!lacks_view) return;
+  shown_.emplace(peer, kTicksBetweenProofs);
   if (message.answerable) show_installed(peer, actions);
 }
 
@@ -192,10 +201,12 @@ bool ViewChanger::is_behind(PeerId peer, const wire::Status& status) const {
   return held == store_.view_changes().end() || held->second->body.view() < status.view();
 }
 
-void ViewChanger::tick() {
+void ViewChanger::tick(Actions& actions) {
   if (!view_.installed()) ticks_changing_ = std::min(ticks_changing_ + 1, kTicksForOthers);
   for (auto entry = shown_.begin(); entry != shown_.end();) {
-    entry = --entry->second == 0 ? shown_.erase(entry) : std::next(entry);
+    const std::uint32_t left = --entry->second;
+    if (left == kHasAskedAgain) status_.send(entry->first, actions);
+    entry = (left & ~kHasAskedAgain) == 0 ? shown_.erase(entry) : std::next(entry);
   }
 }
 

@@ -59,7 +59,8 @@ class ViewChanger {
   bool is_behind(PeerId peer, const wire::Status& status) const;
 
   bool needs_tick() const { return !shown_.empty(); }
-  void tick();
+  // This sends a Status to each peer that asked for the view too early, once it may ask again.
+  void tick(Actions& actions);
   // This lets the peer be shown the installed view again at once.
   void forget_shown(PeerId peer) { shown_.erase(peer); }
 
@@ -90,6 +91,7 @@ class ViewChanger {
   metrics::Counters& rejections_;
   std::uint32_t ticks_changing_ = 0;  // So many ticks have passed since this peer last left a view.
   // These peers have been shown the installed view, and must wait so many ticks to see it again.
+  // The highest bit marks those that have asked again meanwhile.
   std::map<PeerId, std::uint32_t> shown_;
 };
 

@@ -30,7 +30,7 @@ TEST(ViewChanger, UsesAPeerThatLostItsStateOnlyAfterTwoTicks) {
   for (int ticks = 0; ticks < 2; ++ticks) {
     leader.view_changer.make_new_view(leader.actions);
     EXPECT_FALSE(leader.view.installed());
-    leader.view_changer.tick();
+    leader.view_changer.tick(leader.actions);
   }
   leader.view_changer.make_new_view(leader.actions);
   ASSERT_TRUE(leader.view.installed());

@@ -180,6 +180,7 @@ void WideAgreement::on_message(const wire::SiteData& data, const wire::Leaf& lea
   const auto given = answers_.find(message->from);
   message->answerable = given == answers_.end() || given->second < kMaxAnswers;
   message->stops_at_gap = application_.rules().has(Feature::kBoundedSiteOutput);
+  message->pursues_view = application_.rules().has(Feature::kBacklog);
   step(agreement::Received{{std::move(message), wire::Voucher{}}}, out);
 }
 

@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "protocol/agreement/status_exchange.h"
 #include "protocol/site/testing/machine_parts.h"
 
 namespace steward::site {
@@ -11,6 +12,9 @@ namespace {
 
 class WideAgreementTest : public testing::MachinePartsTest {
  protected:
+  using Body = wire::AgreementMessage;
+  using Kinds = std::vector<Body::MessageCase>;
+
   // Returns an Accept as site 1 sends it.
   static wire::SiteData accept(View view, Sequence sequence, const Bytes& digest = {}) {
     wire::AgreementMessage body;
@@ -23,6 +27,62 @@ class WideAgreementTest : public testing::MachinePartsTest {
     return data;
   }
 
+  // Returns the kinds of the messages that the present batch of events sends to a site.
+  Kinds sent_to(SiteId site) {
+    Kinds kinds;
+    for (const SiteLinks::Output& output : flush()) {
+      Body body;
+      if (output.destination != site || !body.ParseFromString(output.message.body)) continue;
+      kinds.push_back(body.message_case());
+    }
+    return kinds;
+  }
+  Kinds answer_to(SiteId site, const Body& body) {
+    wire::SiteData data;
+    data.set_site(site);
+    data.add_leaves()->set_body(body.SerializeAsString());
+    if (body.has_proposal()) data.mutable_leaves(0)->set_attachment(empty_->encoded);
+    wide_.on_message(data, data.leaves(0), out_);
+    return sent_to(site);
+  }
+  Kinds answer_to_status(SiteId site, View view) {
+    Body body;
+    body.mutable_status()->set_view(view);
+    return answer_to(site, body);
+  }
+  Kinds sent_while_idle(SiteId site) {
+    for (int tick = 0; tick < 20; ++tick) {
+      wide_.step(agreement::TimerFired{agreement::StatusExchange::kTimer}, out_);
+    }
+    return sent_to(site);
+  }
+  void enter_view_one() {
+    Body body;
+    body.mutable_new_view()->set_view(1);
+    answer_to(1, body);
+  }
+  void let_site_two_ask_twice() {
+    enter_view_one();
+    EXPECT_EQ(answer_to_status(2, 0), Kinds{Body::kNewView});
+    EXPECT_EQ(answer_to_status(2, 0), Kinds{});
+  }
+  // The two other sites have exchanged their roles in view 2.
+  void expect_answers_to_view_two(const Kinds& expected) {
+    enter_view_one();
+    const auto fill = [this](auto& vote) {
+      vote.set_view(2);
+      vote.set_sequence(1);
+      vote.set_digest(empty_->digest.str());
+    };
+    Body body;
+    fill(*body.mutable_proposal());
+    EXPECT_EQ(answer_to(2, body), expected);
+    fill(*body.mutable_accept());
+    EXPECT_EQ(answer_to(1, body), expected);
+    EXPECT_EQ(answer_to(1, body), Kinds{});
+  }
+
+  const wire::BatchPtr empty_ = wire::make_batch({});
   const testing::Keys keys_ = testing::make_keys(config_);
   const Bytes update_ = testing::signed_update(keys_, *keys_.client, 1, 1, "payload");
 };
@@ -55,6 +115,30 @@ TEST_F(WideAgreementTest, AnswersWithItsPositionInsteadOfABatchThatIsStillOnTheL
   ASSERT_EQ(answer.size(), 1U);
   ASSERT_TRUE(body.ParseFromString(answer[0].message.body));
   EXPECT_EQ(body.status().committed(), 1U);
+}
+
+TEST_F(WideAgreementTest, AsksAboutAViewInWhichTheVotersHaveOtherRoles) {
+  expect_answers_to_view_two({Body::kStatus});
+}
+
+TEST_F(WideAgreementTest, RemindsASiteThatAskedForTheViewAgainTooEarly) {
+  let_site_two_ask_twice();
+  EXPECT_EQ(sent_while_idle(2), Kinds{Body::kStatus});
+  EXPECT_EQ(answer_to_status(2, 0), Kinds{Body::kNewView});
+  EXPECT_EQ(sent_while_idle(2), Kinds{});
+}
+
+TEST_F(WideAgreementTest, DoesNotRemindASiteThatHasReachedTheView) {
+  let_site_two_ask_twice();
+  answer_to_status(2, 1);
+  EXPECT_EQ(sent_while_idle(2), Kinds{});
+}
+
+TEST_F(WideAgreementTest, NeitherRemindsNorAsksAtVersionSeven) {
+  application_.set_rules(7);
+  let_site_two_ask_twice();
+  EXPECT_EQ(sent_while_idle(2), Kinds{});
+  expect_answers_to_view_two({});
 }
 
 TEST_F(WideAgreementTest, IsNotReadyForVotesThatTheCoreWouldLose) {
