@@ -35,4 +35,5 @@ steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test
   DEPS steward_service HEADERS wire JOINED)
 steward_test(guarded_store
   SOURCES access/permit_test.cc audit/live_store_test.cc messages/broker_test.cc
+    audit/member_writers_test.cc collections/collection_call_test.cc collections/ordered_tree_test.cc
   DEPS steward_service HEADERS wire JOINED)
