@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "gateway/replies.h"
+
 namespace steward::gateway {
 
 namespace asio = boost::asio;
@@ -136,7 +138,7 @@ void Client::evict(const std::string& reason) {
 bool Client::dispensable(Duration now) const {
   const Session& session = connection_->session();
   const bool used = session.active != session.connected;
-  return wait_ == Wait::kInput && session.subscriptions() == 0 &&
+  return wait_ == Wait::kInput && session.subscriptions() == 0 && !session.is_blocked &&
          now - waits_since_ >= (used ? kSilentAfterUse : kSilentFromTheStart);
 }
 
@@ -220,7 +222,7 @@ void Client::wait_readable() {
   stream_.wait_input([self = shared_from_this()](const ErrorOf& error) {
     self->watches_input_ = false;
     if (!self->connection_) return;
-    if (error) return self->end();
+    if (error || (self->request_ && self->has_left_pop())) return self->end();
     switch (self->phase_) {
       case Phase::kGreeting:
         return self->greet();
@@ -237,6 +239,7 @@ void Client::wait_readable() {
 
 void Client::wait_writable() {
   wait_ = Wait::kOutput;
+  connection_->pop().stand_aside();
   undelivered_ = stream_.undelivered();
   waits_since_ = common_.now();
   stream_.wait_output([self = shared_from_this()](const ErrorOf& error) {
@@ -245,6 +248,27 @@ void Client::wait_writable() {
     self->take_turn(kShortTurn);
     self->common_.settle();
   });
+}
+
+// It counts as waiting for input, so that it cannot keep shared buffers from others for ever.
+void Client::wait_blocked() {
+  if (const auto deadline = connection_->pop().deadline()) {
+    deadline_.emplace(common_.context, *deadline);
+    deadline_->async_wait([wake = connection_->session().wake](const ErrorOf& error) {
+      if (!error) wake();
+    });
+  }
+  note_holding();
+  if (connection_->wants_input() && common_.buffers.may_read(number_, true) > 0) {
+    return wait_readable();
+  }
+  wait_ = Wait::kInput;  // Its input stays in the socket, so tick() looks whether it has gone.
+  waits_since_ = common_.now();
+}
+
+// An element that was popped for a client that has gone would be lost.
+bool Client::has_left_pop() {
+  return connection_->session().is_blocked && (finished_ || stream_.has_hung_up());
 }
 
 void Client::resume() {
@@ -265,6 +289,7 @@ void Client::wake() {
 
 void Client::tick(Duration now) {
   if (wait_ == Wait::kWake) return resume();
+  if (connection_->session().is_blocked && !watches_input_) wake();
   if (wait_ == Wait::kOutput && connection_->subscriber().has_ended() &&
       now - waits_since_ >= kLongestFarewell) {
     end();
@@ -296,7 +321,7 @@ bool Client::read(Budget& budget) {
     const std::size_t room =
         std::min({budget.input, common_.buffers.may_read(number_, connection_->has_backlog()),
                   connection_->authenticated() ? common_.scratch.size() : kStrangerBytes});
-    if (room == 0 && connection_->has_backlog()) break;
+    if (room == 0 && (connection_->has_backlog() || connection_->pop().is_asleep())) break;
     if (room == 0) {
       wait_ = Wait::kRoom;
       common_.buffers.wait(number_);
@@ -326,6 +351,7 @@ void Client::work(Budget& budget) {
   while (connection_->push()) {
     if (!write(budget)) return;
   }
+  if (has_left_pop()) return end();
   auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
   if (request && !common_.stopping) {
     wait_ = Wait::kAnswer;
@@ -335,6 +361,7 @@ void Client::work(Budget& budget) {
   if (request) connection_->complete(stops());
   if (!write(budget)) return;
   if (connection_->has_backlog()) return resume();
+  if (connection_->pop().is_asleep()) return wait_blocked();
   if (connection_->is_held()) {
     wait_ = Wait::kWake;
   } else if (common_.stopping) {
@@ -414,9 +441,9 @@ bool Client::has_read_on() {
 }
 
 void Client::note_holding() {
-  Buffers::Holding holding{connection_->held_input(),
-                           connection_->held_replies() + outgoing_.size(),
-                           wait_ == Wait::kInput && connection_->within_command()};
+  Buffers::Holding holding{
+      connection_->held_input(), connection_->held_replies() + outgoing_.size(),
+      wait_ == Wait::kInput && connection_->within_command() && !connection_->session().is_blocked};
   if (holding.input + holding.replies <= Buffers::kOwnBytes) stall_ = {};
   if (wait_ == Wait::kInput || wait_ == Wait::kOutput) holding.stalled = waits_since_ - stall_;
   holding.busy = wait_ == Wait::kTurn;
@@ -426,6 +453,8 @@ void Client::note_holding() {
 
 void Client::stop() {
   if (connection_->subscriber().is_active()) connection_->subscriber().end({});
+  connection_->pop().refuse_to_wait(error_text(stops(), false));
+  if (connection_->pop().is_asleep()) wake();
   if (!request_) return;
   common_.scheduler.forget(number_);
   answered(stops());

@@ -120,6 +120,8 @@ class Client : public std::enable_shared_from_this<Client> {
   void note_standing();
   void wait_readable();
   void wait_writable();
+  void wait_blocked();
+  bool has_left_pop();
   void take_turn(Budget budget);
   bool read(Budget& budget);
   void work(Budget& budget);
@@ -134,7 +136,7 @@ class Client : public std::enable_shared_from_this<Client> {
   Stream stream_;
   std::unique_ptr<Connection> connection_;  // null once closed
   Phase phase_ = Phase::kServing;
-  std::optional<boost::asio::steady_timer> deadline_;  // of the handshake, or of a pause
+  std::optional<boost::asio::steady_timer> deadline_;  // of the handshake, a pause or a pop
   Bytes outgoing_;
   std::size_t sent_ = 0;         // of outgoing_
   std::size_t undelivered_ = 0;  // in the socket, at waits_since_

@@ -20,6 +20,7 @@ namespace {
 // fill our memory.
 constexpr std::size_t kMaxReadyBytes = 1 << 20;
 constexpr std::size_t kMaxStrangerReadyBytes = 4 << 10;
+constexpr std::size_t kMaxBlockedInput = 4 << 10;  // It is read only to notice the end of TLS.
 constexpr std::string_view kTransactionTooLarge = "ERR transaction exceeds 2031616 bytes";
 constexpr std::string_view kDiscarded = "EXECABORT Transaction discarded because of: ";
 constexpr std::string_view kRepliesTooLarge = "its replies exceed 8 MiB, send a shorter one";
@@ -58,6 +59,9 @@ Connection::~Connection() { shared_.sessions.erase(session_.id); }
 
 bool Connection::wants_input() const {
   if (waiting_ || closing_ || is_broken() || is_held()) return false;
+  if (session_.is_blocked) {
+    return pop_.is_asleep() && backlog_.cost() + backlog_.unparsed_bytes() < kMaxBlockedInput;
+  }
   return session_.authenticated ? backlog_.cost() < kMaxRequestCost : !has_backlog();
 }
 
@@ -70,6 +74,7 @@ void Connection::receive(BytesView bytes) {
 void Connection::stop_input() {
   closing_ = true;
   backlog_.clear();
+  pop_.finish();
   if (!subscriber_.has_ended()) subscriber_.reset();
 }
 
@@ -118,7 +123,7 @@ std::size_t Connection::held_input() const {
               session_.watched.bytes()) +
          commands * kCommandOverhead + round_arguments_ * sizeof(Bytes) +
          backlog_.unparsed_bytes() + subscriber_.batch_bytes() + session_.name.size() +
-         session_.library_name.size() + session_.library_version.size();
+         session_.library_name.size() + session_.library_version.size() + pop_.held_bytes();
 }
 
 std::optional<Connection::Request> Connection::advance(Turn turn) {
@@ -127,6 +132,8 @@ std::optional<Connection::Request> Connection::advance(Turn turn) {
   if (subscriber_.has_ended()) stop_input();
   if (timing_.has_given_up()) return fill_all("TRYAGAIN " + timing_.why("gateway")), std::nullopt;
   if (pieces_) return ask_next_piece();
+  if (pop_.is_asleep()) resume_pop();
+  if (pop_.is_asleep()) return std::nullopt;
   const bool whole = gather(turn.work);
   const bool asks = request_.commands_size() > 0;
   if (whole && asks) return make_request(turn.values);
@@ -134,6 +141,14 @@ std::optional<Connection::Request> Connection::advance(Turn turn) {
   fill_all({});
   if (backlog_.empty() && is_broken()) end_broken_input();
   return std::nullopt;
+}
+
+void Connection::resume_pop() {
+  if (const auto value = pop_.give_up()) {
+    round_closed_ = true;
+    return reply(*value);
+  }
+  if (auto command = pop_.next_attempt()) run(*std::move(command));
 }
 
 // Puts the round together. False: the turn was over first.
@@ -401,6 +416,8 @@ void Connection::run(kv::Command command) {
     }
     // Servers name the writers of its keys as alternatives only if it travels alone.
     round_closed_ |= tracks() && spec->name == "getany";
+    round_closed_ |= spec->blocks;
+    if (spec->blocks && !request_.atomic()) pop_.begin_attempt(*spec, command);
     Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
     slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);
     return ask_service(std::move(command), std::move(slot), needs_update(*spec));
@@ -544,6 +561,10 @@ void Connection::take_piece(const kv::Response& response) {
 
 // Takes the replies to the first commands of the round.
 void Connection::fill(const google::protobuf::RepeatedPtrField<kv::Value>& values) {
+  const int last = request_.commands_size() - 1;
+  if (last < values.size() && pop_.falls_asleep(request_.commands(last), values[last])) {
+    slots_.withhold_last();
+  }
   slots_.fill(values);
   if (slots_.empty()) return finish_round();
   // The rest of the round goes out next, because a limit has ended this request.
@@ -566,6 +587,7 @@ void Connection::finish_round() {
   request_ = kv::Request();  // Clear() would keep the memory
   pieces_.reset();
   timing_.finish();
+  pop_.end_round();
   slots_.clear();
   round_cost_ = round_arguments_ = 0;
   round_closed_ = has_write_ = is_tracked_ = false;

@@ -13,6 +13,7 @@
 
 #include "common/result.h"
 #include "gateway/backlog.h"
+#include "gateway/blocking_pop.h"
 #include "gateway/command_guard.h"
 #include "gateway/keys_in_pieces.h"
 #include "gateway/load.h"
@@ -54,8 +55,8 @@ class Connection {
   // can happen. nullopt with has_backlog(): write the output, then call again.
   std::optional<Request> advance(Turn turn = {SIZE_MAX, SIZE_MAX});
   bool has_backlog() const {
-    return !waiting_ &&
-           (!slots_.empty() || !subscriber_.outbox().empty() || (has_input() && !is_held_));
+    return !waiting_ && (!slots_.empty() || !subscriber_.outbox().empty() ||
+                         (has_input() && !is_held_ && !pop_.is_asleep()));
   }
   // Moves a piece of a subscriber's messages to the output. Before each advance(), call it and
   // write the output until it returns false.
@@ -67,6 +68,7 @@ class Connection {
   void set_wake(std::function<void()> wake) { session_.wake = std::move(wake); }
   void on_new_rules();
   Subscriber& subscriber() { return subscriber_; }
+  BlockingPop& pop() { return pop_; }
 
   // About the memory that it takes, with the payload of its request.
   std::size_t held_input() const;
@@ -93,6 +95,7 @@ class Connection {
   void stop_input();
   void note_foreign(const Foreign& foreign);
   void end_broken_input();
+  void resume_pop();
   bool gather(std::size_t work);
   bool is_ordered() const { return slots_.is_ordered(); }
   // A read of a regenerated state must fail once the graph has stopped, and not see the live one.
@@ -135,6 +138,7 @@ class Connection {
   Reader reader_{shared_.users};
   CommandGuard guard_{shared_, session_};
   Subscriber subscriber_{shared_, session_};
+  BlockingPop pop_{shared_, session_};
   Backlog backlog_;
   bool is_held_ = false;  // The first command of the backlog has to wait.
   Bytes output_;

@@ -11,6 +11,9 @@ using enum metrics::Unit;
 inline constexpr metrics::Gauge kClients{{
     "gateway_clients", kObjects, "",
     "The open connections of Redis clients."}};
+inline constexpr metrics::Gauge kBlockedClients{{
+    "gateway_blocked_clients", kObjects, "",
+    "The connections that wait in a blocking pop."}};
 inline constexpr metrics::Gauge kMaxClients{{
     "gateway_max_clients", kObjects, "",
     "The most connections that the gateway accepts."}};

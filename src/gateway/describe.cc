@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/fan_out.h"
 #include "service/kv/command_table.h"
 #include "service/kv/reply.h"
 
@@ -234,6 +235,7 @@ void run_help(Shared& /*shared*/, Session& /*session*/, const kv::Command& comma
 std::string describe_session(const Session& session, std::size_t longest) {
   std::string flags = session.subscriptions() > 0 ? "P" : "";
   if (session.in_transaction) flags += 'x';
+  if (session.is_blocked) flags += 'b';
   const std::string multi =
       session.in_transaction ? std::to_string(session.queued.size()) : std::string("-1");
   return "id=" + std::to_string(session.id) + " addr=" + session.address +
@@ -263,6 +265,8 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
   if (info.begin("clients", "Clients")) {
     info.line("connected_clients", std::to_string(shared.sessions.size()));
     info.line("maxclients", std::to_string(shared.max_connections));
+    info.line("blocked_clients",
+              std::to_string(shared.fan_out ? shared.fan_out->waiters().size() : 0));
   }
   if (info.begin("stats", "Stats")) {
     info.line("total_connections_received", std::to_string(shared.connections_received));

@@ -25,10 +25,13 @@ Bytes encode_message(const kv::Message& message, const std::optional<Bytes>& pat
 FanOut::FanOut(boost::asio::io_context& context, connect::Backend& backend, Sequence& seen,
                Shared& shared)
     : shared_(shared),
-      follower_(std::make_shared<LogFollower>(
-          context, backend, seen, [this](const std::vector<LogFollower::Notice>& notices) {
-            for (const auto& notice : notices) on_notice(notice);
-          })) {}
+      follower_(
+          std::make_shared<LogFollower>(context, backend, seen,
+                                        [this](const std::vector<LogFollower::Notice>& notices) {
+                                          for (const auto& notice : notices) on_notice(notice);
+                                        })),
+      waiters_({[this](const kv::Topic& topic) { return follower_->subscribe(topic); },
+                [this](Handle handle) { follower_->unsubscribe(handle); }}) {}
 
 FanOut::Handle FanOut::subscribe(const kv::Topic& topic, Subscriber& subscriber) {
   const Handle handle = follower_->subscribe(topic);
@@ -43,6 +46,7 @@ void FanOut::forget(Handle handle) {
 
 void FanOut::on_notice(const LogFollower::Notice& notice) {
   using Kind = LogFollower::Notice::Kind;
+  waiters_.on_notice(notice);
   if (notice.kind == Kind::kMessage) return deliver(notice);
   for (const Handle handle : notice.handles) {
     const auto found = members_.find(handle);

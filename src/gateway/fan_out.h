@@ -1,5 +1,6 @@
-// Hands the notices of a gateway's one LogFollower to its subscribers, and bounds the memory that
-// they take together. Everything runs on the one thread of the io_context.
+// Hands the notices of a gateway's one LogFollower to its subscribers and blocked pops, and bounds
+// the memory that the subscribers take together. Everything runs on the one thread of the
+// io_context.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "gateway/key_waiters.h"
 #include "gateway/log_follower.h"
 
 namespace steward::gateway {
@@ -31,6 +33,7 @@ class FanOut {
   // It also unsubscribes.
   void forget(Handle handle);
 
+  KeyWaiters& waiters() { return waiters_; }
   std::size_t subscriptions() const { return members_.size(); }
   bool is_idle() const { return follower_->is_idle(); }
 
@@ -47,6 +50,7 @@ class FanOut {
   Shared& shared_;
   std::unordered_map<Handle, Member> members_;
   std::shared_ptr<LogFollower> follower_;
+  KeyWaiters waiters_;
 };
 
 }  // namespace steward::gateway

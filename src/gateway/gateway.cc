@@ -109,6 +109,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       self->common_->shared.access->refresh();
       self->address_watch_->check();
       self->tick_clients();
+      self->common_->shared.fan_out->waiters().pass_seconds(kRefreshInterval.count());
       self->end_stalled();
       self->refresh();
     });
@@ -183,6 +184,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       if (late || client->all_answered()) client->end();
     }
     if (common_->clients.empty()) {
+      common_->shared.fan_out->waiters().pass_seconds(KeyWaiters::kUnusedSeconds);
       if (late || common_->shared.fan_out->is_idle()) return done();
       deadline = std::min(deadline, common_->now() + kLongestWithdrawal);
     }

@@ -25,6 +25,7 @@ void measure_certificate(const TlsServer& tls, metrics::Samples& samples) {
 void measure_clients(const Common& common, metrics::Samples& samples) {
   const Shared& shared = common.shared;
   samples.add(counters::kClients, common.clients.size());
+  samples.add(counters::kBlockedClients, shared.fan_out->waiters().size());
   samples.add(counters::kMaxClients, shared.max_connections);
   samples.add(counters::kConnections, shared.connections_received);
   samples.add(counters::kCommands, shared.commands_processed);

@@ -53,6 +53,7 @@ void ReplySlots::write(const Slot& slot, int command, const kv::Value& value) {
       output_ += slot.text;
       return;
     case Slot::Kind::kCheck:
+    case Slot::Kind::kWithheld:
       return;
     case Slot::Kind::kWatch:
     case Slot::Kind::kService: {

@@ -17,7 +17,7 @@ class ReplySlots {
   // One reply to come, or the text of finished ones.
   struct Slot {
     // kCheck has no reply. It makes a transaction with watched keys an update in any case.
-    enum class Kind { kReady, kService, kInfo, kConfig, kWatch, kCheck };
+    enum class Kind { kReady, kService, kInfo, kConfig, kWatch, kCheck, kWithheld };
     Kind kind = Kind::kReady;
     bool ordered = false;  // kService: needs an update
     Protocol protocol = Protocol::kResp2;
@@ -32,6 +32,7 @@ class ReplySlots {
 
   void add(Slot slot);
   void add_ready(Bytes text);
+  void withhold_last() { slots_.back().kind = Slot::Kind::kWithheld; }
   void note_settings(const kv::Response& response);
   // Writes and removes the slots up to the first one that lacks a value.
   void fill(const google::protobuf::RepeatedPtrField<kv::Value>& values);

@@ -53,6 +53,7 @@ struct Session {
   std::string last_command;
   bool in_transaction = false;
   bool transaction_failed = false;
+  bool is_blocked = false;              // It is among the KeyWaiters.
   audit::View view = audit::VIEW_LIVE;  // that SELECT chose
   std::vector<ParsedCommand> queued;    // by MULTI
   WatchedKeys watched;
@@ -108,7 +109,8 @@ struct Shared {
   Permissions permissions;
   AclLog acl_log;
   Subscribers subscribers;
-  // Only users with passwords need the first, and only subscriptions the second.
+  // Only users with passwords need the first, and only subscriptions the second. Without that, a
+  // blocking pop times out at once.
   std::shared_ptr<PasswordChecker> password_checker;
   std::shared_ptr<FanOut> fan_out;
   Clock::time_point started = Clock::now();

@@ -3,6 +3,7 @@
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 
 #include <boost/asio/post.hpp>
@@ -140,6 +141,11 @@ void Stream::write_plainly(std::string_view text) {
   char unread[4096];
   socket_.read_some(asio::buffer(unread), ignored);
   socket_.write_some(asio::buffer(text), ignored);
+}
+
+bool Stream::has_hung_up() {
+  pollfd watched{socket_.native_handle(), POLLRDHUP, 0};
+  return ::poll(&watched, 1, 0) > 0;
 }
 
 bool Stream::delivered() {

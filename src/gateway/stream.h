@@ -42,6 +42,8 @@ class Stream {
 
   // Bytes past TLS, for who does not speak it; they leave at once or not at all.
   void write_plainly(std::string_view text);
+  // Whether the other side sends no more, even if some of its input is still unread.
+  bool has_hung_up();
   // Whether closing loses nothing that was written: with input unread it is a reset.
   bool delivered();
   // Bytes written that the other side has yet to acknowledge.

@@ -47,6 +47,12 @@ TEST_F(GatewayUsers, APoolReadsOnOneConnectionAndWritesOnAnother) {
   EXPECT_EQ(say(one_, "SET own 1\n"), Label::kSuspect);
 }
 
+TEST_F(GatewayUsers, ABlockingPopDependsOnThePush) {
+  run(eve_, {"RPUSH", "jobs", "x"});
+  mark(audit::MARK_HONEST_BAD, last_);
+  EXPECT_EQ(say(one_, "BLPOP jobs 0\n"), Label::kSuspect);
+}
+
 TEST_F(GatewayUsers, RequestsOfAGatewayThatHasNotSeenTheStartAreSentAgainAndTracked) {
   shared_.accountability = false;
   one_.receive("CLIENT SETNAME ann\nGET rate\nMULTI\nINCR bill\nEXEC\nCLIENT SETNAME bob\n");

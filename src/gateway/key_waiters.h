@@ -1,0 +1,114 @@
+// Decides when the blocked pops of a gateway try again
+// (docs/protocols/collections.md#blocking-pops).
+//
+// Each key has a queue. A message or a new subscription marks the key as ready, and only an empty
+// answer to an attempt that began later removes the mark. While it is there, the first waiter has
+// its turn. A waiter that leaves for any reason therefore passes its turn on.
+//
+// It does no I/O and reads no clock. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "service/kv/key_type.h"
+#include "service/messages/follower.h"
+
+namespace steward::gateway {
+
+class KeyWaiters {
+ public:
+  using Handle = kv::Follower::Handle;
+  using Id = std::uint64_t;
+
+  // No callback may call a method of this class.
+  struct Host {
+    std::function<Handle(const kv::Topic&)> subscribe;
+    std::function<void(Handle)> unsubscribe;
+  };
+  struct Wait {
+    std::set<Bytes> keys;
+    kv::KeyType type = kv::KeyType::kList;
+    kv::Login login;
+    std::function<void()> wake;  // The waiter then has to look at error() and take_turn().
+  };
+
+  static constexpr std::size_t kMaxKeys = 1024;  // of one waiter
+  // These count keys and logins, with 64 bytes more for each. Channels share the servers' quota.
+  static constexpr std::size_t kMaxBytes = 3 << 20;
+  static constexpr std::size_t kMaxUnusedBytes = 256 << 10;
+  // A subscription outlasts its waiters, because a worker soon waits for the same key again.
+  static constexpr int kUnusedSeconds = 10;
+
+  explicit KeyWaiters(Host host) : host_(std::move(host)) {}
+  KeyWaiters(const KeyWaiters&) = delete;
+  KeyWaiters& operator=(const KeyWaiters&) = delete;
+
+  // Call it before the first attempt. It stores nothing.
+  Id next_id() { return ++events_; }
+  // These two follow an empty answer, to the first attempt and to a later one. Afterwards, the
+  // waiter has to act as if it had been woken.
+  void add(Id id, Wait wait);
+  void note_empty(Id id);
+  // If it returns true, the waiter has to make an attempt.
+  bool take_turn(Id id);
+  // Others may overtake the waiter until it calls take_turn().
+  void stand_aside(Id id);
+  // Why the waiter cannot wait any longer. It is empty if it can.
+  const std::string& error(Id id) const { return waiters_.at(id).error; }
+  void remove(Id id);
+
+  // It ignores the handles of others.
+  void on_notice(const kv::Follower::Notice& notice);
+  // Ends the subscriptions that have now been unused for kUnusedSeconds.
+  void pass_seconds(int seconds);
+
+  std::size_t size() const { return waiters_.size(); }
+
+ private:
+  struct Queue {
+    std::set<Id> waiters;
+    std::map<Bytes, Handle> handles;  // by login, because the servers check each user
+    std::uint64_t ready_at = 0;       // the event that has marked the key, or 0
+  };
+  using Queues = std::map<std::pair<Bytes, kv::KeyType>, Queue>;
+  struct Subscription {
+    Queues::iterator queue;
+    Bytes login;
+    std::size_t waiters = 0;
+    bool is_confirmed = false;
+    int unused_seconds = 0;
+  };
+  struct Waiter {
+    Bytes login;
+    std::function<void()> wake;
+    std::uint64_t tried_at = 0;  // the event at which its last attempt began
+    std::vector<Queues::iterator> queues = {};
+    bool stands_aside = false;
+    std::string error = {};
+  };
+
+  std::size_t added_bytes(const Wait& wait, const Bytes& login) const;
+  Handle subscribe(Queues::iterator queue, const Bytes& login, std::size_t waiters);
+  void drop_unused(Handle handle);
+  void on_ended(Handle handle, const std::string& error);
+  void leave_queues(Id id);
+  const Waiter* next_in(const Queue& queue) const;
+  void wake_next(const Queue& queue) const;
+
+  const Host host_;
+  Queues queues_;  // Each has a subscription.
+  std::map<Handle, Subscription> subscriptions_;
+  std::map<Id, Waiter> waiters_;
+  std::uint64_t events_ = 0;
+  std::size_t bytes_ = 0;
+  std::size_t used_bytes_ = 0;  // of the subscriptions that have waiters
+};
+
+}  // namespace steward::gateway

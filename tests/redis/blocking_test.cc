@@ -1,0 +1,244 @@
+// Blocking pops, compared with redis-server where both promise the same.
+
+#include <atomic>
+#include <list>
+
+#include "differential_pair.h"
+#include "twin_fixture.h"
+
+namespace steward::test {
+namespace {
+
+// Counts the attempts of a gateway, and can hold back their answers or lose a page of the log.
+struct ObservedBackend final : connect::Backend {
+  explicit ObservedBackend(connect::Backend& backend) : inner(backend) {}
+
+  void submit(Bytes payload, bool packed, Callback done) override {
+    kv::Request request;
+    request.ParseFromString(payload);
+    if (request.has_messages()) {
+      kv::MessagesRequest messages;
+      messages.ParseFromString(request.messages());
+      changes += messages.registration().changes_size();
+      return inner.submit(std::move(payload), packed, std::move(done));
+    }
+    inner.submit(std::move(payload), packed, [this, done](const Result<connect::Answer>& answer) {
+      if (holds_next.exchange(false)) {
+        release = [done, answer](bool is_known) {
+          done(is_known ? answer
+                        : Result<connect::Answer>(Error{ErrorCode::kUnknown, "no answer"}));
+        };
+      } else {
+        done(answer);
+      }
+      ++attempts;
+    });
+  }
+  void query(Bytes payload, bool packed, Sequence least, Callback done) override {
+    inner.query(std::move(payload), packed, least, [this, done](Result<connect::Answer> answer) {
+      kv::Response response;
+      response.ParseFromString(answer->result);
+      if (response.has_messages() && loses_page.exchange(false)) {
+        kv::MessagesResponse lost;
+        lost.mutable_page()->set_is_lost(true);
+        response.set_messages(lost.SerializeAsString());
+        answer->result = response.SerializeAsString();
+      }
+      done(std::move(answer));
+    });
+  }
+  void await_signal(wire::SignalWait wait, Callback done) override {
+    inner.await_signal(wait, std::move(done));
+  }
+  bool takes_packs() override { return false; }
+  bool is_wide() const override { return false; }
+  std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
+
+  connect::Backend& inner;
+  std::atomic<int> attempts = 0;
+  std::atomic<int> changes = 0;  // of subscriptions
+  std::atomic<bool> holds_next = false;
+  std::atomic<bool> loses_page = false;
+  std::function<void(bool is_known)> release;
+};
+
+// Clients wait at a second gateway, and others push through the first.
+class Blocking : public TwinTest {
+ protected:
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(TwinTest::SetUp());
+    on_gateway_thread(
+        [this] { second_ = gateway::Gateway::listen(context_, options(), observed_).value(); });
+  }
+
+  static void await(const std::function<bool()>& condition) {
+    for (int i = 0; i < 15'000 && !condition(); ++i) std::this_thread::sleep_for(1ms);
+    ASSERT_TRUE(condition());
+  }
+  static void await_blocked(RawClient& asker, int count) {
+    const std::string line = "\nblocked_clients:" + std::to_string(count) + "\r";
+    await([&] { return asker.say("INFO clients").find(line) != Bytes::npos; });
+  }
+  static void expect_next(RawClient& one, const Bytes& replies) {
+    EXPECT_EQ(one.receive(replies.size(), ""), replies);
+  }
+  void await_attempts(int total) {
+    await([&] { return observed_.attempts == total; });
+  }
+  // A waiter makes two attempts if it needs a new subscription, and otherwise one.
+  RawClient& waiter(const Bytes& lines, int attempts) {
+    const int before = observed_.attempts;
+    waiters_.emplace_back(second_->port()).send(lines + "\n");
+    await_attempts(before + attempts);
+    return waiters_.back();
+  }
+
+  ObservedBackend observed_{backend_};
+  std::unique_ptr<gateway::Gateway> second_;
+  std::list<RawClient> waiters_;
+};
+
+TEST_F(Blocking, TimeoutsErrorsAndTransactionsAreAsInRedis) {
+  Twin one = twin();
+  one.expect_same("SET s 1");
+  one.redis.say("CONFIG SET hz 500");
+  for (const char* hello : {"HELLO 2", "HELLO 3"}) {
+    one.expect_same(hello);
+    for (const char* form : {"BLPOP a b @", "BRPOP a s @", "BLMOVE a s LEFT RIGHT @",
+                             "BRPOPLPUSH a b @", "BLMPOP @ 2 a a LEFT", "BZPOPMIN a @",
+                             "BZPOPMAX a b @", "BZMPOP @ 1 a MAX COUNT 2", "BLMPOP @ 9 a LEFT"}) {
+      const auto with = [form](const char* timeout) {
+        std::string line = form;
+        return line.replace(line.find('@'), 1, timeout) + "\n";
+      };
+      one.expect_same("INCR s\n" + with("0.01") + "INCR s\n" + with("-1") + with("x"));
+      one.expect_same("MULTI\n" + with("0") + "INCR s\n" + with("0") + "EXEC");
+    }
+  }
+}
+
+TEST_F(Blocking, WaitersAreServedAsByRedis) {
+  const std::vector<std::pair<Words, std::string>> cases = {
+      {{"BLPOP a 0", "BRPOP b a 1e12", "BLMPOP 0 2 a a LEFT COUNT 2"}, "RPUSH a 1 2 3 4 5"},
+      {{"BZPOPMIN a 0", "BZPOPMAX b a 0", "BZMPOP 0 1 a MIN"}, "ZADD a 1 x 2.5 y 3 z"},
+      {{"BLPOP c 0", "BLMOVE b c LEFT LEFT 0", "BRPOPLPUSH a b 0"}, "RPUSH a 1"},
+      {{"BLMOVE a s LEFT LEFT 0", "BLPOP a 0"}, "SET s 1\nRPUSH a 1"},
+      {{"BLPOP a 0", "BLPOP b 0"}, "RPUSH c 1\nCOPY c b\nRENAME c a"},
+      {{"BZPOPMIN a 0"}, "ZADD b 1 x\nZUNIONSTORE a 1 b"},
+      {{"BLPOP a 0"}, "MULTI\nRPUSH a 1\nDEL a\nEXEC\nFLUSHALL\nRPUSH a 2"},
+      {{"BLPOP a 0"}, "EVAL \"return redis.call('rpush', 'a', string.rep('x', 9000))\" 0"},
+      {{"BLPOP " + Bytes(1024, 'k') + " 0"}, "RPUSH " + Bytes(1024, 'k') + " 1"}};
+  Twin pusher = twin();
+  std::array<Twin, 3> twins = {twin(), twin(), twin()};
+  twins[1].expect_same("HELLO 3");
+  for (const auto& [pops, pushes] : cases) {
+    SCOPED_TRACE(pushes);
+    for (int count = 0; const Bytes& pop : pops) {
+      Twin& one = twins.at(static_cast<std::size_t>(count++));
+      one.ours.send(pop + "\n");
+      one.redis.send(pop + "\n");
+      await_blocked(pusher.ours, count);
+      await_blocked(pusher.redis, count);
+    }
+    pusher.expect_same(pushes);
+    for (Twin& one : twins) one.expect_same("PING");
+    pusher.expect_same("DBSIZE\nFLUSHALL");
+  }
+}
+
+TEST_F(Blocking, EarlierRepliesLeaveAndLaterCommandsWait) {
+  RawClient& one = waiter("INCR n\nPING\nBLPOP q 0\nINCR n", 2);
+  expect_next(one, ":1\r\n+PONG\r\n");
+  EXPECT_TRUE(has(RawClient(second_->port()).say("CLIENT LIST"), " flags=b "));
+  EXPECT_EQ(client().say("ZADD q 1 x"), ":1\r\n");
+  EXPECT_EQ(client().say("INCR n\nDEL q\nRPUSH q x"), ":2\r\n:1\r\n:1\r\n");
+  expect_next(one, encode({"q", "x"}) + ":3\r\n");
+}
+
+TEST_F(Blocking, AWorkerCostsOneSubscriptionAndTwoAttemptsForEachJob) {
+  RawClient& one = waiter("BRPOP q 0", 2);
+  for (int job = 1; job <= 5; ++job) {
+    client().say("LPUSH q x");
+    expect_next(one, encode({"q", "x"}));
+    one.send("BRPOP q 0\n");
+    await_attempts(2 + 2 * job);
+  }
+  EXPECT_EQ(observed_.changes, 1);
+}
+
+TEST_F(Blocking, AClosedConnectionPopsNothing) {
+  waiter("BLPOP q 0", 2);
+  waiter("BLPOP q 0", 1).send(encode({"echo", Bytes(30'000, 'x')}));
+  waiter("BLPOP other 0", 2).send(encode({"echo", Bytes(30'000, 'x')}));
+  RawClient& last = waiter("BLPOP q 0", 1);
+  while (waiters_.size() > 1) waiters_.pop_front();
+  client().say("RPUSH q x");
+  expect_next(last, encode({"q", "x"}));
+  await_blocked(last, 0);
+}
+
+TEST_F(Blocking, AWaiterThatDoesNotReadIsOvertaken) {
+  RawClient& slow = waiter("HELLO 3\nSUBSCRIBE c\nBLPOP q 0", 2);
+  RawClient& quick = waiter("BLPOP q 0", 1);
+  for (int i = 0; i < 30; ++i) client().say(encode({"publish", "c", Bytes(500'000, 'v')}));
+  client().say("RPUSH q x y");
+  expect_next(quick, encode({"q", "x"}));
+  EXPECT_TRUE(has(slow.say(""), encode({"q", "y"})));
+}
+
+TEST_F(Blocking, AnAttemptOutlastsTheTimeout) {
+  client().say("RPUSH q x");
+  observed_.holds_next = true;
+  RawClient& one = waiter("BLPOP q 0.01", 1);
+  EXPECT_EQ(client().say("BLPOP q 0.02"), "*-1\r\n");
+  on_gateway_thread([this] { observed_.release(true); });
+  EXPECT_EQ(one.say(""), encode({"q", "x"}));
+}
+
+TEST_F(Blocking, AnUnknownOutcomeIsReportedAndNotRepeated) {
+  RawClient& first = waiter("BLPOP q 0", 2);
+  RawClient& next = waiter("BLPOP q 0", 1);
+  observed_.holds_next = true;
+  client().say("RPUSH q x y z");
+  await_attempts(4);
+  on_gateway_thread([this] { observed_.release(false); });
+  EXPECT_EQ(first.say(""), "-UNKNOWN no answer\r\n");
+  EXPECT_EQ(next.say("LLEN q"), encode({"q", "y"}) + ":1\r\n");
+}
+
+TEST_F(Blocking, AGatewayThatMissesTheMessageTriesAgain) {
+  RawClient& one = waiter("BLPOP q 0", 2);
+  observed_.loses_page = true;
+  client().say("RPUSH q x");
+  expect_next(one, encode({"q", "x"}));
+  EXPECT_EQ(observed_.changes, 2);
+}
+
+TEST_F(Blocking, RevocationEndsTheWait) {
+  for (const char* user : {"ann", "bob", "eve"}) set_rule(user, "on nopass ~q +blpop");
+  RawClient& ann = waiter("AUTH ann x\nBLPOP q 0", 2);
+  RawClient& bob = waiter("AUTH bob x\nBLPOP q 0", 2);
+  RawClient& eve = waiter("AUTH eve x\nBLPOP q 0", 2);
+  set_rule("ann", "resetkeys");
+  EXPECT_TRUE(has(ann.say(""), "-NOPERM this user has no permissions to access one of the keys"));
+  set_rule("bob", "off");
+  EXPECT_TRUE(has(bob.receive_all(), "-NOPERM this user or its password has been revoked"));
+  client().say("RPUSH q x");
+  expect_next(eve, "+OK\r\n" + encode({"q", "x"}));
+}
+
+TEST_F(Blocking, AStoppingGatewayAnswersItsWaiters) {
+  RawClient& asleep = waiter("BLPOP other 0", 2);
+  RawClient& trying = waiter("BLPOP q 0", 2);
+  observed_.holds_next = true;
+  client().say("RPUSH q x");
+  await_attempts(5);
+  on_gateway_thread([this] { second_->stop(60s, [] {}); });
+  EXPECT_EQ(asleep.receive_all(), "-CLUSTERDOWN the gateway is stopping: nothing was done\r\n");
+  on_gateway_thread([this] { observed_.release(true); });
+  EXPECT_EQ(trying.receive_all(), encode({"q", "x"}));
+  await([this] { return observed_.changes == 4; });
+}
+
+}  // namespace
+}  // namespace steward::test
