@@ -1,4 +1,4 @@
-// Keeps a copy of the keys that begin with "config:", and prints it after each change.
+// Keeps a copy of the strings whose keys begin with "config:", and prints it after each change.
 //
 // It registers a watch first, then reads the keys, and then applies the changes. The read may
 // already include the first changes, so a key can briefly return to an earlier value, but no change
@@ -44,9 +44,13 @@ class Inbox {
   std::deque<Result<KeyChange>> changes_;
 };
 
-// If the key is gone, the watch will report that.
+// If the key is gone, the watch will report that. A hash or another collection is no setting.
 Status read_key(steward::Client& client, const std::string& key, Settings& settings) {
   const auto reply = client.command({"GET", key});
+  if (!reply && reply.error().message.starts_with("WRONGTYPE")) {
+    settings.erase(key);
+    return {};
+  }
   if (!reply) return reply.error();
   if (reply->kind == steward::CommandReply::Kind::kText) settings[key] = reply->text;
   return {};

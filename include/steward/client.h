@@ -30,7 +30,8 @@ struct ClientOptions {
   bool group_keys = false;       // accepts secret files as --group-keys does (docs/keys.md)
 };
 
-// What the key-value store answers to a command.
+// What the key-value store answers to a command, as in RESP2: a score is a text, and the fields of
+// a hash alternate with their values in one list.
 struct CommandReply {
   enum class Kind { kNull, kText, kInteger, kList };
   Kind kind = Kind::kNull;
@@ -40,12 +41,14 @@ struct CommandReply {
 };
 
 // A change of a watched key. A key that expires is deleted, and kFlushed deletes all keys.
+// A kPut has no value after a change of a hash, set, list or sorted set, or after an APPEND to a
+// long string: read the key. A collection that loses its last member is deleted.
 struct KeyChange {
   enum class Kind { kPut, kDeleted, kFlushed };
   Kind kind = Kind::kPut;
   Bytes key = {};
-  std::optional<Bytes> value = {};  // A kPut lacks it after an APPEND to a long value: use GET.
-  std::uint64_t position = 0;       // A watch that resumes from here gets the changes after this.
+  std::optional<Bytes> value = {};
+  std::uint64_t position = 0;  // A watch that resumes from here gets the changes after this.
 };
 
 class WatchState;
@@ -105,6 +108,8 @@ class Client {
   // For the key-value store: one command about keys, as {"SET", "greeting", "hello"}.
   // With accountability, a write depends on all that was read before it. After {"GETANY", "a", "b"}
   // it depends on a or b, and stays clean as long as one of them is.
+  // A blocking pop such as BLPOP never waits: it answers kNull if there is nothing to pop. To wait,
+  // watch the key first, and then pop until kNull, once at the start and again after each kPut.
   void command(std::vector<Bytes> words, Done<CommandReply> done);
   Result<CommandReply> command(std::vector<Bytes> words);
 

@@ -25,13 +25,24 @@ namespace {
 
 constexpr std::size_t kMostPackedBytes = 8 << 10;
 
+// It returns null for a value that is no list.
+const kv::Values* elements_of(const kv::Value& value) {
+  if (value.has_map()) return &value.map();
+  if (value.has_set()) return &value.set();
+  if (value.has_pairs()) return &value.pairs();
+  return value.has_array() ? &value.array() : nullptr;
+}
+
 CommandReply reply_of(const kv::Value& value) {
   using Kind = CommandReply::Kind;
   if (value.has_simple()) return {.kind = Kind::kText, .text = value.simple()};
   if (value.has_bulk()) return {.kind = Kind::kText, .text = value.bulk()};
+  if (value.has_real()) return {.kind = Kind::kText, .text = value.real()};
   if (value.has_integer()) return {.kind = Kind::kInteger, .integer = value.integer()};
-  CommandReply reply{.kind = value.has_array() ? Kind::kList : Kind::kNull};
-  for (const kv::Value& one : value.array().values()) reply.list.push_back(reply_of(one));
+  const kv::Values* const elements = elements_of(value);
+  if (elements == nullptr) return {};
+  CommandReply reply{.kind = Kind::kList};
+  for (const kv::Value& one : elements->values()) reply.list.push_back(reply_of(one));
   return reply;
 }
 
