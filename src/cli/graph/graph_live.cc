@@ -473,7 +473,7 @@ process::Option add_user_option(process::Verb verb, std::string& user, const std
 void add_graph_mark(process::Verb graph, int& exit_code) {
   const char* const what =
       "The marks. N is an update number; KEY stands for the last update\n"
-      "that wrote that key.\n"
+      "that wrote that key, or any of its members.\n"
       "N or KEY marks only that update.\n"
       "corrupt:N marks it and all later updates of its client.\n"
       "client:NAME[/USER][@N or KEY] marks all updates of a client or user,\n"

@@ -112,6 +112,21 @@ Result<std::uint64_t> LiveGraph::writer_of(const std::string& key) {
   request.set_service(get.SerializeAsString());
   const auto response = impl_->exchange(request, false);
   if (!response) return response.error();
+  // GET fails on a collection, but names the writers of all its members in ascending order. Among
+  // them may be a gate, which stands for the pruned updates.
+  for (int i = response->read_size() - 1; i > 0; --i) {
+    audit::Question question;
+    question.set_explain(response->read(i).update());
+    const auto path = ask(question);
+    if (!path && path.error().message.find("is forgotten") != std::string::npos) {
+      return question.explain();
+    }
+    if (!path) return path.error();
+    const bool is_gate = std::ranges::any_of(path->updates(), [&](const audit::UpdateInfo& one) {
+      return one.update() == question.explain() && one.gate();
+    });
+    if (!is_gate) return question.explain();
+  }
   if (!response->read().empty()) return response->read(0).update();
   const auto now = overview();
   if (!now) return now.error();
