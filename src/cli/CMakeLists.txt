@@ -25,7 +25,8 @@ add_library(steward_verbs OBJECT
   status/reach.cc status/readmission_status.cc status/record_status.cc status/recovery_status.cc
   status/server_lists.cc status/slowness.cc status/status.cc status/status_table.cc
   status/stored.cc status/stuck_status.cc
-  acl/acl.cc acl/rule_report.cc acl/typed_rule.cc client/own_rule.cc graph/user_marks.cc)
+  acl/acl.cc acl/rule_report.cc acl/typed_rule.cc client/own_rule.cc graph/user_marks.cc
+  cluster/command_file.cc cluster/key_copier.cc cluster/value_reader.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)

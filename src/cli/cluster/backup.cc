@@ -14,13 +14,13 @@
 #include "cli/client/own_rule.h"
 #include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
+#include "cli/cluster/key_copier.h"
 #include "cli/cluster/stopped_cluster.h"
 #include "cli/cluster/stopped_server.h"
 #include "cli/commands.h"
 #include "cli/out_file.h"
 #include "cli/snapshot/certificate.h"
 #include "cli/snapshot/snapshot.h"
-#include "gateway/resp.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "service/access/rule_table.h"
@@ -31,16 +31,8 @@ namespace steward::cli {
 namespace {
 
 constexpr int kKeysAtOnce = 1000;
-constexpr BytesView kNoDeadlines = "ERR unknown command 'PEXPIRETIME'";
 // Longer than a cluster takes to replace a leader, or a leader site.
 constexpr Duration kPatienceWithOrdering = 20s;
-
-void add_command(kv::Request& request, std::initializer_list<BytesView> words) {
-  kv::Command& command = *request.add_commands();
-  for (const BytesView word : words) command.add_args(word.data(), word.size());
-}
-
-Error nonsense() { return bad_input("the servers' answer makes no sense"); }
 
 class Backup {
  public:
@@ -53,7 +45,7 @@ class Backup {
   Result<std::int64_t> count_keys(bool ordered) {
     kv::Request request;
     add_command(request, {"DBSIZE"});
-    const auto response = ask(request, ordered);
+    const auto response = ask_one(request, ordered);
     if (!response) return response.error();
     return response->values(0).integer();
   }
@@ -61,17 +53,19 @@ class Backup {
   // How many keys were written.
   Result<std::uint64_t> copy() {
     if (Status allowed = check_rule(); !allowed) return allowed.error();
+    CommandFile file(out_);
+    KeyCopier copier([this](const kv::Request& request) { return ask(request, false); }, file);
     Bytes cursor = "0";
     do {
       const auto response = scan(cursor);
       if (!response) return response.error();
       const kv::Values& parts = response->values(0).array();
-      if (parts.values_size() != 2) return nonsense();
+      if (parts.values_size() != 2) return senseless_answer();
       cursor = parts.values(0).bulk();
-      if (Status status = copy(parts.values(1).array()); !status) return status.error();
+      if (Status status = copier.copy(parts.values(1).array()); !status) return status.error();
     } while (cursor != "0");
     if (out_ == stdout) process::flush_answer();
-    return copied_;
+    return file.keys();
   }
 
  private:
@@ -90,14 +84,14 @@ class Backup {
     add_command(request, {"SCAN", cursor, "COUNT", std::to_string(kKeysAtOnce)});
     while (true) {
       const std::uint64_t before = acl_changes_;
-      auto response = ask(request, false);
+      auto response = ask_one(request, false);
       if (!response) return response;
       if (Status allowed = check_rule(); !allowed) return allowed.error();
       if (acl_changes_ == before) return response;
     }
   }
 
-  // One value at least. The only error that it may hold is that older rules know no deadlines.
+  // The response has at least one value.
   Result<kv::Response> ask(kv::Request request, bool ordered) {
     request.set_login(kv::key_only_login());
     audit::Provenance provenance;  // what rests on a backup is for people to say
@@ -109,58 +103,21 @@ class Backup {
     kv::Response response;
     if (!response.ParseFromString(*result) || response.values_size() == 0 ||
         response.values_size() > request.commands_size()) {
-      return nonsense();
-    }
-    for (const kv::Value& value : response.values()) {
-      const bool fails = value.has_error() && !value.error().starts_with(kNoDeadlines);
-      if (fails) return bad_input("the servers answer: " + presentable(value.error()));
+      return senseless_answer();
     }
     return response;
   }
 
-  // As many answers as fit come at once.
-  Status copy(const kv::Values& keys) {
-    int done = 0;
-    while (done < keys.values_size()) {
-      const int end = std::min(done + kKeysAtOnce, keys.values_size());
-      kv::Request request;
-      for (int i = done; i < end; ++i) {
-        add_command(request, {"GET", keys.values(i).bulk()});
-        add_command(request, {"PEXPIRETIME", keys.values(i).bulk()});
-      }
-      const auto response = ask(request, false);
-      if (!response) return response.error();
-      if (response->values_size() < 2) return nonsense();
-      for (int i = 0; i + 1 < response->values_size(); i += 2) {
-        const Bytes& key = keys.values(done++).bulk();
-        const kv::Value& value = response->values(i);
-        // A key that has gone since is no loss.
-        if (value.has_bulk()) write(key, value.bulk(), response->values(i + 1).integer());
-      }
-    }
-    return {};
-  }
-
-  void write(const Bytes& key, const Bytes& value, std::int64_t deadline) {
-    kv::Value command;
-    const auto add = [&command](const Bytes& word) {
-      command.mutable_array()->add_values()->set_bulk(word);
-    };
-    for (const Bytes& word : {Bytes("SET"), key, value}) add(word);
-    if (deadline > 0) {
-      add("PXAT");
-      add(std::to_string(deadline));
-    }
-    Bytes text;
-    gateway::write_value(command, gateway::Protocol::kResp2, text);
-    fmt::print(out_, "{}", text);
-    ++copied_;
+  // The request has one command, which must succeed.
+  Result<kv::Response> ask_one(const kv::Request& request, bool ordered) {
+    auto response = ask(request, ordered);
+    if (response && response->values(0).has_error()) return error_in_answer(response->values(0));
+    return response;
   }
 
   const Source source_;
   const bool accountability_;
   std::FILE* const out_;
-  std::uint64_t copied_ = 0;
   std::uint64_t acl_changes_ = 0;
 };
 
@@ -326,10 +283,6 @@ Status run_on_snapshot(const BackupFlags& flags) {
   return take_snapshot(client_of(flags), flags.snapshot, flags.never_stale);
 }
 
-bool begins_backup(BytesView start) {
-  return start.starts_with("*3\r\n$3\r\nSET\r\n") || start.starts_with("*5\r\n$3\r\nSET\r\n");
-}
-
 Status write_commands(const BackupFlags& flags) {
   if (flags.out.empty() && isatty(STDOUT_FILENO) != 0) {
     return bad_input(
@@ -348,8 +301,9 @@ Status write_commands(const BackupFlags& flags) {
     return copied ? Status() : copied.error();
   };
   if (flags.out.empty()) make_private_if_new(STDOUT_FILENO);
-  Status written =
-      flags.out.empty() ? write(stdout) : write_whole_file(flags.out, begins_backup, write);
+  Status written = flags.out.empty()
+                       ? write(stdout)
+                       : write_whole_file(flags.out, CommandFile::can_begin_with, write);
   if (written) process::remark("{} keys are copied\n", keys);
   return written;
 }
@@ -374,7 +328,9 @@ void add_backup(process::Verb app, int& exit_code) {
       "                                  without --out, to standard output\n"
       "`steward restore` puts a snapshot into an empty store. The Redis commands go into\n"
       "any Steward cluster or Redis server with `redis-cli -p PORT --pipe < FILE`, but\n"
-      "are not of one moment if clients write meanwhile.\n"
+      "are not of one moment if clients write meanwhile. That backup fails if the elements\n"
+      "of a long list keep moving. Loading builds each hash, set, list and sorted set as\n"
+      "KEY:steward-restoring, and renames it; repeat it after an error or interruption.\n"
       "Both kinds are confirmed by enough servers to be trusted, and have every write\n"
       "that was acknowledged before the start. If the cluster orders nothing for 20 s,\n"
       "the backup warns and copies what f+1 servers agree on, which may be stale. For\n"
