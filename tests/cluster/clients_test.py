@@ -33,7 +33,9 @@ class Clients:
         self.assertIn("steward_wrong_answers:0", self.cli(1, "INFO", "steward"))
         self.assertEqual(self.cli(1, stdin="MULTI\nINCR cli:n\nINCR cli:n\nEXEC\n").split(),
                          ["OK", "QUEUED", "QUEUED", "1", "2"])
-        self.assertIn("ERR unknown command 'LPUSH'", self.cli(1, "LPUSH", "list", "1"))
+        self.assertEqual(self.cli(1, "LPUSH", "cli:list", "job"), "1\n")
+        self.assertEqual(self.cli(2, "BRPOP", "cli:list", "0"), "cli:list\njob\n")
+        self.assertIn("ERR unknown command 'XLEN'", self.cli(1, "XLEN", "stream"))
         lines = "".join(f"SET cli:mass:{i} {i}\r\n" for i in range(1000))
         self.assertIn("errors: 0, replies: 1000", self.cli(1, "--pipe", stdin=lines))
         found = self.cli(1, "--scan", "--pattern", "cli:mass:*").split()

@@ -5,7 +5,7 @@ import hashlib
 import unittest
 
 from cluster_case import ReplyError, wait_for
-from direct_client import CHANNEL, PATTERN, PREFIX, DirectClient
+from direct_client import AWAITED_KEY, CHANNEL, PATTERN, PREFIX, DirectClient
 from message_case import MessageCase
 
 KEY = "gateway-amsterdam"
@@ -37,11 +37,43 @@ HARMLESS = ["keys *", "scan 0 count 100000", "dbsize", "time", "pubsub channels"
             f"script exists {RELAY_SHA}", "ping", "echo x", "hello 2", "auth root x", "select 0",
             "client list", "command count", "config get *", "info everything", "acl list", "multi",
             "exec", "multi", "discard", "unwatch", "unsubscribe", "punsubscribe", "reset", "quit"]
+
+# The name of a collection ends in the letter of its type.
+FILL = {".h": f"hset K.h m {SECRET}", ".l": f"rpush K.l m {SECRET}", ".s": f"sadd K.s m {SECRET}",
+        ".z": f"zadd K.z {SECRET} m"}
+DUMP = {".h": "hgetall K", ".l": "lrange K 0 -1", ".s": "smembers K", ".z": "zrange K 0 -1 withscores"}
+ALGEBRA = ("union", "inter", "diff")
+MOVES = ["lmove {}.l {}.l left right", "blmove {}.l {}.l left right 1", "rpoplpush {}.l {}.l",
+         "brpoplpush {}.l {}.l 1", "smove {}.s {}.s m"]
+STORES = ["zrangestore {1}.z {0}.z 0 -1", *(f"s{verb}store {{1}}.s own:b.s {{0}}.s" for verb in ALGEBRA),
+          *(f"z{verb}store {{1}}.z 2 own:b.z {{0}}.z" for verb in ALGEBRA)]
+PROBES += ["hlen K.h", "hexists K.h m", "hstrlen K.h m", "llen K.l", "scard K.s", "sismember K.s m",
+           "zcard K.z"]
+READS += ["hget K.h m", "hmget K.h m", "hgetall K.h", "hkeys K.h", "hvals K.h", "hrandfield K.h",
+          "hscan K.h 0", "lindex K.l 0", "lrange K.l 0 -1", "lpos K.l m", "smembers K.s",
+          "smismember K.s m", "srandmember K.s", "sscan K.s 0", "sintercard 2 own:b.s K.s",
+          "zscore K.z m", "zmscore K.z m", "zrank K.z m", "zrevrank K.z m", "zcount K.z 0 inf",
+          "zlexcount K.z - +", "zrange K.z 0 -1", "zrevrange K.z 0 -1", "zrangebyscore K.z 0 inf",
+          "zrevrangebyscore K.z inf 0", "zrangebylex K.z - +", "zrevrangebylex K.z + -",
+          "zrandmember K.z", "zscan K.z 0", "zintercard 2 own:b.z K.z", "copy K.h own:b.h replace",
+          *(f"s{verb} own:b.s K.s" for verb in ALGEBRA), *(f"z{verb} 2 own:b.z K.z" for verb in ALGEBRA),
+          *(form.format("K", "own:b") for form in STORES)]
+WRITES += ["hset K.h m 1", "hmset K.h m 1", "hsetnx K.h n 1", "hdel K.h m", "lpush K.l n", "rpush K.l n",
+           "lpushx K.l n", "rpushx K.l n", "linsert K.l before m n", "lset K.l 0 n", "lrem K.l 0 m",
+           "ltrim K.l 0 0", "sadd K.s n", "srem K.s m", "zadd K.z 1 n", "zrem K.z m",
+           "zremrangebyrank K.z 0 0", "zremrangebyscore K.z 0 inf", "zremrangebylex K.z - +",
+           *(form.format("own:b", "K") for form in MOVES + STORES)]
+READS_AND_WRITES += ["hincrby K.h m 0", "hincrbyfloat K.h m 0", "lpop K.l", "rpop K.l",
+                     "blpop own:b.l K.l 1", "brpop own:b.l K.l 1", "lmpop 2 own:b.l K.l left",
+                     "blmpop 1 2 own:b.l K.l left", "spop K.s", "zincrby K.z 0 m", "zadd K.z incr 0 m",
+                     "zpopmin K.z", "zpopmax K.z", "bzpopmin own:b.z K.z 1", "bzpopmax own:b.z K.z 1",
+                     "zmpop 2 own:b.z K.z min", "bzmpop 1 2 own:b.z K.z min", "sunionstore K.s K.s",
+                     *(form.format("K", "own:b") for form in MOVES)]
 WITH_KEYS = PROBES + READS + WRITES + READS_AND_WRITES
 
 
 def with_key(examples, key):
-    return [[key if word == "K" else word for word in example.split()] for example in examples]
+    return [example.replace("K", key).split() for example in examples]
 
 
 def names_in(examples):
@@ -72,14 +104,15 @@ class ConfinedKey(MessageCase):
         self.owner.command("SCRIPT", "LOAD", RELAY)
         for key, value in {**OUTSIDE, "own:b": "1"}.items():
             self.owner.command("SET", key, value, "EX", 3600)
+            self.assertEqual(self.owner.pipeline(with_key(FILL.values(), key)), [1, 2, 2, 1])
         self.before = self.data()
         self.wait_equal()
         self.direct = DirectClient(self, KEY)
         self.gateway = self.login(0, "root", "x")
 
     def data(self):
-        return {key: self.owner.pipeline([("GET", key), ("PEXPIRETIME", key)])
-                for key in self.owner.command("KEYS", "*")}
+        return {key: self.owner.pipeline(with_key([DUMP.get(key[-2:], "get K"), "pexpiretime K"], key))
+                for key in map(bytes.decode, self.owner.command("KEYS", "*"))}
 
     def refusals(self):
         return [one.counters.get(COUNTER, 0) for one in self.wait_equal().values()]
@@ -90,6 +123,11 @@ class ConfinedKey(MessageCase):
                 self.expect_error(send(words), REFUSED)
         self.assertEqual(self.data(), self.before)
 
+    def expect_refused_in_pipelines(self, attempts, client, **options):
+        replies = (reply for first in range(0, len(attempts), 20)
+                   for reply in client.pipeline(attempts[first:first + 20], **options))
+        self.expect_refused(attempts, lambda _: next(replies))
+
     def test_every_command_has_an_example(self):
         commands = {row[0].decode(): row for row in self.owner.command("COMMAND")}
         self.assertEqual(set(commands), names_in(WITH_KEYS + FORBIDDEN + FORBIDDEN_AT_GATEWAY + HARMLESS))
@@ -98,22 +136,23 @@ class ConfinedKey(MessageCase):
             self.assertFalse(first_key or {b"write", b"movablekeys"} & set(flags), name)
 
     def test_the_examples_work_within_the_rule(self):
+        refill = [("mset", "own:a", "1", "own:b", "1"), *with_key(FILL.values(), "own:a"),
+                  *with_key(FILL.values(), "own:b")]
         for examples, key in ((WITH_KEYS, "own:a"), (PROBES + READS, "shown:a"), (WRITES, "inbox:a")):
             for words in with_key(examples, key):
                 for client in (self.direct, self.gateway):
                     with self.subTest(words, client=type(client).__name__):
-                        _, reply = client.pipeline([("mset", "own:a", "1", "own:b", "1"), words])
+                        *_, reply = client.pipeline([*refill, words])
                         self.assertNotIsInstance(reply, ReplyError)
 
     def test_servers_refuse_and_count_each_command(self):
         before = self.refusals()
-        self.expect_refused(ATTEMPTS, lambda words: self.direct.pipeline([words])[0])
+        self.expect_refused_in_pipelines(ATTEMPTS, self.direct)
         counted = sorted(now - then for now, then in zip(self.refusals(), before))
         # One server may have fallen behind and taken the state from the others.
         self.assertGreaterEqual(counted[1], len(ATTEMPTS))
         self.expect_refused(ATTEMPTS, lambda words: self.direct.pipeline([words], "query")[0])
-        self.expect_refused([*ATTEMPTS, ["notifyevents", "K"]],
-                            lambda words: self.direct.pipeline([words], user="root")[0])
+        self.expect_refused_in_pipelines([*ATTEMPTS, ["notifyevents", "K"]], self.direct, user="root")
 
     def test_a_user_does_not_widen_the_rule(self):
         self.expect_refused([*ATTEMPTS, *map(str.split, FORBIDDEN_AT_GATEWAY)],
@@ -133,14 +172,15 @@ class ConfinedKey(MessageCase):
         script = "redis.call('incr', 'own:b') return {pcall(redis.pcall, unpack(ARGV))}"
         barred = {row[0].decode() for row in self.owner.command("COMMAND") if b"noscript" in row[2]}
         attempts = [["eval", script, "0", *words] for words in ATTEMPTS if words[0] not in barred]
-        self.expect_refused(attempts, lambda words: self.direct.pipeline([words])[0])
-        self.expect_refused(attempts, lambda words: self.gateway.pipeline([words])[0])
+        self.expect_refused_in_pipelines(attempts, self.direct)
+        self.expect_refused_in_pipelines(attempts, self.gateway)
 
     def test_searches_find_only_readable_keys(self):
         for client in (self.direct, self.gateway):
             for start in ([], ["eval", RELAY, "0"]):
                 keys, = client.pipeline([[*start, "keys", "*"]])
-                self.assertCountEqual(keys, [b"own:b", b"shown:a"])
+                self.assertCountEqual(keys, [(key + end).encode() for key in ("own:b", "shown:a")
+                                             for end in ("", *FILL)])
                 self.assertEqual(client.pipeline([[*start, "keys", "hidden:a"]]), [[]])
                 cursor, found = None, []
                 while cursor != b"0":
@@ -158,11 +198,13 @@ class ConfinedKey(MessageCase):
         self.assertEqual(self.data(), self.before)
 
     def test_servers_refuse_subscriptions(self):
-        for topic in ((CHANNEL, "own:news"), (PATTERN, "own:*"), (PREFIX, "shown:")):
+        for topic in ((CHANNEL, "own:news"), (PATTERN, "own:*"), (PREFIX, "shown:"),
+                      (AWAITED_KEY, "own:b.l")):
             self.assertIsNone(self.direct.subscribe(*topic))
         before = sum(self.refusals())
         topics = [(CHANNEL, "hidden:news"), (PATTERN, "*"), (PATTERN, "own*"), (PATTERN, "[oh]*"),
-                  (PREFIX, ""), (PREFIX, "own"), (PREFIX, "hidden:"), (PREFIX, "inbox:")]
+                  (PREFIX, ""), (PREFIX, "own"), (PREFIX, "hidden:"), (PREFIX, "inbox:"),
+                  (AWAITED_KEY, "hidden:a.l")]
         self.expect_refused(topics, lambda topic: self.direct.subscribe(*topic))
         wait_for("they are counted", lambda: sum(self.refusals()) >= before + 3 * len(topics))
 

@@ -9,7 +9,7 @@ from collections import defaultdict
 
 from cluster_case import ReplyError
 
-CHANNEL, PATTERN, PREFIX = range(3)
+CHANNEL, PATTERN, PREFIX, AWAITED_KEY = range(4)
 
 
 def varint(number):

@@ -95,10 +95,10 @@ void transactions_are_whole(redisContext* client) {
 void mistakes_are_told(redisContext* client) {
   send(client, {"SET", "hiredis:text", "words"});
   send(client, {"INCR", "hiredis:text"});
-  send(client, {"LPUSH", "hiredis:list", "a"});
+  send(client, {"LPUSH", "hiredis:text", "a"});
   expect_text(client, "OK");
   expect_text(client, "ERR value is not an integer or out of range");
-  require(next_reply(client)->type == REDIS_REPLY_ERROR, "LPUSH is not refused");
+  expect_text(client, "WRONGTYPE Operation against a key holding the wrong kind of value");
 }
 
 }  // namespace

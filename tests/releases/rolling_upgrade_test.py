@@ -26,6 +26,7 @@ REFUSAL = re.compile(r"^rejected\.(?!.*too many bytes waiting)|malformed|bad bat
                      r"|unexpected message|another composition|own state differs")
 # An empty server cannot know the cluster's version, so it asks. Release 0.2 refuses that question.
 UNKNOWN_MESSAGE = "rejected.server frame: a message that has no place in its kind, or not here"
+JOBS = [b"job %d" % number for number in range(1000)]  # They fill several nodes of a list.
 
 
 class Version:
@@ -221,6 +222,23 @@ class RollingUpgrade:
         self.assertEqual([(one["what"], one["label"]) for one in path],
                          [(f"SET {phase}:rate", "corrupt"), (f"SET {phase}:quote", "suspect")])
 
+    def check_collections_are_refused(self):
+        with connect(self.new_gateway_port, "early") as redis:
+            for words in ("RPUSH", "jobs", "early"), ("BLPOP", "jobs", 0), ("HGETALL", "settings"):
+                self.assertIn("steward rules --raise", str(redis.pipeline([words])[0]))
+
+    def use_collections(self):
+        """Both new gateways were started before the raise. The one of site 2 is old."""
+        ports = self.cluster.gateway_ports
+        with connect(self.new_gateway_port, "producer") as producer, connect(ports[1], "worker") as worker:
+            worker.send([("BLPOP", "jobs", 0)])
+            self.assertEqual(producer.command("HSET", "settings", "mode", "fast"), 1)
+            self.assertEqual(producer.command("RPUSH", "jobs", *JOBS), len(JOBS))
+            self.assertEqual(worker.receive(1), [[b"jobs", JOBS[0]]])
+        with connect(ports[2], "veteran") as redis:
+            wait_for("the old gateway sees the list", lambda: redis.command("TYPE", "jobs") == b"list")
+            self.assertRegex(str(redis.pipeline([("GET", "jobs")])[0]), "^WRONGTYPE")
+
     def test_rolling_upgrade(self):
         # Half of each site is replaced, its first leader included, so that every quorum needs both
         # versions. One server starts on an empty disk and takes the state from the others.
@@ -230,6 +248,7 @@ class RollingUpgrade:
                 self.replace_server(site, server, wipe=(site, server) == (1, 0))
         if self.marks_before_raise:
             self.mark_a_user("mixed")
+        self.check_collections_are_refused()
         self.stop_and_check()
 
         # The operator's program, a gateway and the other servers follow. Then the rules are raised.
@@ -247,6 +266,7 @@ class RollingUpgrade:
         self.start_writers("raised")
         self.replace_gateway(2, OLD)
         self.mark_a_user("raised")
+        self.use_collections()
         self.stop_and_check()
 
         # Clients of 0.2 do not learn of the change, and go on with the three servers that remain.
@@ -258,6 +278,8 @@ class RollingUpgrade:
         self.stop_writers()
         self.cluster.wait_settled(1)
         with connect(self.cluster.gateway_ports[1], "inspector") as redis:
+            self.assertEqual(redis.command("LRANGE", "jobs", 0, -1), JOBS[1:])
+            self.assertEqual(redis.command("HGETALL", "settings"), [b"mode", b"fast"])
             for writer in self.stopped_writers:
                 writer.verify(self, redis)
 
