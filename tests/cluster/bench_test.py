@@ -1,5 +1,5 @@
-"""`tools/bench cost`, `wide` and `messages`, with etcd and perf only where they are installed. The
-limits are those that hold on a machine of any speed."""
+"""`tools/bench cost`, `wide`, `messages` and `collections`, with etcd and perf only where they are
+installed. The limits are those that hold on a machine of any speed."""
 
 import csv
 import os
@@ -14,13 +14,13 @@ BENCH = Path(__file__).resolve().parents[2] / "tools" / "bench"
 
 
 class Bench(unittest.TestCase):
-    def bench(self, command: str) -> tuple[str, list[dict[str, str]]]:
+    def bench(self, command: str, *more: str) -> tuple[str, list[dict[str, str]]]:
         """What the command prints, and the rows of its CSV file."""
         program = Path(os.environ["STEWARD"]).resolve()
         table = Path(self.enterContext(tempfile.TemporaryDirectory())) / "table.csv"
         done = subprocess.run(
             [sys.executable, "-B", BENCH, command, "--program", program, "--built", program.parents[2],
-             "--seconds", "0.3", "--csv", table], capture_output=True, text=True, check=False)
+             "--seconds", "0.3", "--csv", table, *more], capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout, list(csv.DictReader(table.read_text().splitlines()))
 
@@ -43,6 +43,17 @@ class Bench(unittest.TestCase):
         self.assertEqual(len(rates), 3)
         for row in rates:
             self.assertGreater(int(row["Steward"].replace(",", "")), 0, row)
+
+    def test_collections_are_filled_and_their_space_returns(self) -> None:
+        """The command fails unless used_memory returns to that of an empty store."""
+        _, rows = self.bench("collections", "--members=5000", "--baseline", os.environ["STEWARD"])
+        values = {(row["Command"], row["Figure"]): float(re.split("[ /]", row["Value"])[0].replace(",", ""))
+                  for row in rows}
+        self.assertGreater(values["GET", "baseline"], 0)
+        for command in ("HSET", "LPUSH", "SADD", "ZADD"):
+            self.assertGreaterEqual(values[command, "used_memory"], 12)
+            for figure in ("small", "5,000 members", "memory at 5,000 members", "DEL"):
+                self.assertGreater(values[command, figure], 0)
 
     def test_wide_makes_every_write_cross_the_links(self) -> None:
         said, rows = self.bench("wide")
