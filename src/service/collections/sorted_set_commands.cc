@@ -72,14 +72,16 @@ struct RangeEnd {
 
 RangeEnd parse_range_end(CollectionCall& call, RangeBy by, int position) {
   if (by == RangeBy::kRank) return {.index = call.integer(position)};
-  const BytesView text = call.text(position);
+  BytesView text = call.text(position);
   const bool is_excluded = text.starts_with('(');
+  const bool has_name = by == RangeBy::kName && (is_excluded || text.starts_with('['));
+  if (!has_name) text = text.substr(0, text.find('\0'));  // Redis ignores what follows a NUL.
   if (by == RangeBy::kScore) {
     const auto score = parse_score_bound(text.substr(is_excluded ? 1 : 0));
     if (!score) call.fail("ERR min or max is not a float");
     return {.score = score.value_or(0), .is_excluded = is_excluded};
   }
-  if (!is_excluded && !text.starts_with('[') && text != "-" && text != "+") {
+  if (!has_name && text != "-" && text != "+") {
     call.fail("ERR min or max not valid string range item");
   }
   return {.name = text, .is_excluded = is_excluded};
