@@ -20,7 +20,6 @@ namespace {
 // fill our memory.
 constexpr std::size_t kMaxReadyBytes = 1 << 20;
 constexpr std::size_t kMaxStrangerReadyBytes = 4 << 10;
-constexpr std::size_t kMaxBlockedInput = 4 << 10;  // It is read only to notice the end of TLS.
 constexpr std::string_view kTransactionTooLarge = "ERR transaction exceeds 2031616 bytes";
 constexpr std::string_view kDiscarded = "EXECABORT Transaction discarded because of: ";
 constexpr std::string_view kRepliesTooLarge = "its replies exceed 8 MiB, send a shorter one";
@@ -59,9 +58,8 @@ Connection::~Connection() { shared_.sessions.erase(session_.id); }
 
 bool Connection::wants_input() const {
   if (waiting_ || closing_ || is_broken() || is_held()) return false;
-  if (session_.is_blocked) {
-    return pop_.is_asleep() && backlog_.cost() + backlog_.unparsed_bytes() < kMaxBlockedInput;
-  }
+  // It reads on during a wait, because a full socket would hide that the client has gone.
+  if (session_.is_blocked && (!pop_.is_asleep() || !session_.authenticated)) return false;
   return session_.authenticated ? backlog_.cost() < kMaxRequestCost : !has_backlog();
 }
 
@@ -96,7 +94,8 @@ bool Connection::push() {
   const auto note = [this](const audit::Response& source) {
     reader_.note(source, std::string(author_of(shared_, session_)));
   };
-  return subscriber_.outbox().write(session_.protocol, has_input(), note, output_);
+  const bool has_commands = has_input() || pop_.is_asleep();
+  return subscriber_.outbox().write(session_.protocol, has_commands, note, output_);
 }
 
 void Connection::note_foreign(const Foreign& foreign) {

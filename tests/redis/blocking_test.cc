@@ -169,12 +169,33 @@ TEST_F(Blocking, AWorkerCostsOneSubscriptionAndTwoAttemptsForEachJob) {
 TEST_F(Blocking, AClosedConnectionPopsNothing) {
   waiter("BLPOP q 0", 2);
   waiter("BLPOP q 0", 1).send(encode({"echo", Bytes(30'000, 'x')}));
-  waiter("BLPOP other 0", 2).send(encode({"echo", Bytes(30'000, 'x')}));
+  waiter("BLPOP q 0\n*x\r", 1);  // Nothing is read after a protocol error.
+  waiter("BLPOP other 0\n*x\r", 2);
   RawClient& last = waiter("BLPOP q 0", 1);
   while (waiters_.size() > 1) waiters_.pop_front();
   client().say("RPUSH q x");
   expect_next(last, encode({"q", "x"}));
   await_blocked(last, 0);
+}
+
+TEST_F(Blocking, ALongPipelineDoesNotHideThatItsClientHasGone) {
+  waiter("BLPOP q 0", 2).send(encode({"echo", Bytes(500'000, 'x')}));
+  waiters_.clear();
+  RawClient asker(second_->port());
+  await_blocked(asker, 0);
+}
+
+TEST_F(Blocking, MessagesThatNeverPauseDoNotStarveAPop) {
+  RawClient& behind = waiter("HELLO 3\nSUBSCRIBE c\nBLPOP q 0", 2);
+  const Bytes publish = encode({"publish", "c", Bytes(500'000, 'v')});
+  for (int i = 0; i < 30; ++i) client().say(publish);
+  client().say("RPUSH q x");
+  for (int i = 0; observed_.attempts == 2; ++i) {
+    ASSERT_LT(i, 100);
+    client().say(publish);
+    behind.receive(450'000, "");
+  }
+  EXPECT_EQ(client().say("LLEN q"), ":0\r\n");
 }
 
 TEST_F(Blocking, AWaiterThatDoesNotReadIsOvertaken) {
