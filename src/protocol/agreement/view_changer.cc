@@ -174,7 +174,8 @@ void ViewChanger::on_status(const Message& message, Actions& actions) {
     return;
   }
   if (!lacks_view) return;
-  shown_.emplace(peer, kTicksBetweenProofs);
+  const bool is_put_off = !message.answerable && message.pursues_view;
+  shown_.emplace(peer, kTicksBetweenProofs | (is_put_off ? kHasAskedAgain : 0));
   if (message.answerable) show_installed(peer, actions);
 }
 
