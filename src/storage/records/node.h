@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/varint.h"
 #include "crypto/sha256.h"
 
 namespace steward::records {
@@ -63,23 +64,6 @@ struct Node {
 };
 
 Link link_to(Node node);
-
-inline void append_number(Bytes& out, std::uint64_t number) {
-  for (; number >= 0x80; number >>= 7) out += static_cast<char>(number | 0x80);
-  out += static_cast<char>(number);
-}
-
-// Of what there is, where it is cut off.
-inline std::uint64_t take_number(BytesView& in) {
-  std::uint64_t number = 0;
-  for (unsigned shift = 0; shift < 64 && !in.empty(); shift += 7) {
-    const std::uint64_t byte = static_cast<std::uint8_t>(in.front());
-    in.remove_prefix(1);
-    number |= (byte & 0x7f) << shift;
-    if (byte < 0x80) break;
-  }
-  return number;
-}
 
 // The links of `node` are digested, and for append_stored written, before `address`.
 void append_content(Bytes& out, const Node& node);
