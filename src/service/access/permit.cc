@@ -1,5 +1,8 @@
 #include "service/access/permit.h"
 
+#include <algorithm>
+#include <array>
+
 #include "service/collections/scores.h"
 #include "service/kv/command_table.h"
 #include "service/kv/glob.h"
@@ -11,7 +14,10 @@ namespace steward::kv {
 namespace {
 
 constexpr std::size_t kMaxObjectBytes = 128;
-constexpr std::string_view kCategoriesOfGet = "read string fast";
+constexpr std::array kReadsOfEachType = {"get", "hscan", "sscan", "lrange", "zscan"};
+constexpr std::array kWritesOfEachType = {"set", "hset", "sadd", "rpush", "zadd"};
+
+std::string_view categories_of(std::string_view name) { return find_command(name)->categories; }
 
 Refusal refusal_of(Refusal::Reason reason, BytesView object, bool by_client) {
   Refusal refusal;
@@ -103,9 +109,15 @@ std::optional<Refusal> Permit::check(const CommandSpec& spec, const Command& com
 }
 
 std::optional<Refusal> Permit::check(const Topic& topic) const {
-  if (topic.kind() == Topic::KEY) return check_key(topic.name(), {.read = true});
+  if (topic.kind() == Topic::KEY) {
+    const bool may_wait = std::ranges::any_of(commands(), [this](const CommandSpec& spec) {
+      return spec.blocks && !check_command(spec.name, spec.categories);
+    });
+    return may_wait ? check_key(topic.name(), {.read = true})
+                    : check_command("blpop", categories_of("blpop"));
+  }
   if (topic.kind() == Topic::PREFIX) {
-    if (auto refusal = check_command("get", kCategoriesOfGet)) return refusal;
+    if (auto refusal = check_command("get", categories_of("get"))) return refusal;
     return check_prefix(topic.name(), {.read = true});
   }
   const bool is_pattern = topic.kind() == Topic::PATTERN;
@@ -147,11 +159,13 @@ bool Permit::may_use_channel(BytesView channel) const {
 }
 
 bool Permit::may_read_everything() const {
-  return !check_command("get", kCategoriesOfGet) && !check_prefix("", {.read = true});
+  const auto may_run = [this](BytesView name) { return !check_command(name, categories_of(name)); };
+  return std::ranges::all_of(kReadsOfEachType, may_run) && !check_prefix("", {.read = true});
 }
 
 bool Permit::may_write_everything() const {
-  return !check_command("set", "write string slow") && !check_prefix("", {.write = true});
+  const auto may_run = [this](BytesView name) { return !check_command(name, categories_of(name)); };
+  return std::ranges::all_of(kWritesOfEachType, may_run) && !check_prefix("", {.write = true});
 }
 
 std::uint64_t Permit::price_of_key(BytesView key) const {

@@ -18,8 +18,6 @@ static_assert(kMaxCells * kMostReadDirectly + limits::kMaxDependencies <= kMaxDe
 
 // Updates that made or deleted records, until there is a gate over them.
 constexpr std::size_t kMostApart = 4096;
-// A collection has many writers, so the size of a request does not bound that of its entry.
-constexpr std::size_t kMostReadInEntry = 1 << 19;
 static_assert(kMostApart < kMaxDependencies);
 
 // What a node takes, and a dependency, in the graph and in its entry.
@@ -159,11 +157,6 @@ void Account::declare(const Request& request, Entry& entry) {
 
 Node Account::add(const Author& author, const Request& request, const std::vector<Node>& read,
                   bool makes_or_deletes) {
-  if (read.size() > kMostReadInEntry && rules_.has(Feature::kCollections)) {
-    std::optional<Node> gate;
-    extend(gate, read);
-    return add(author, request, {*gate}, makes_or_deletes);
-  }
   Entry entry;
   declare(request, entry);  // which may make a gate, so that distances are taken after it
   const Bytes name = name_of(author, request.user());

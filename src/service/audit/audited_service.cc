@@ -91,8 +91,9 @@ void AuditedService::set_rules(std::uint32_t rules) {
   const Rules before = std::exchange(rules_, Rules(rules));
   const auto begins = [&](Feature feature) { return !before.has(feature) && rules_.has(feature); };
   if (begins(Feature::kExposure)) history_->begin_exposure();
-  // Servers differ in how far they have made a view, and so in which of its writers have names.
-  if (begins(Feature::kWholeKeyNames)) history_->give_up_views();
+  // Servers differ in how far they have made a view, and so in which of its writers have names,
+  // and in which refused commands of an old history have counted as writes.
+  if (begins(Feature::kWholeKeyNames) || begins(Feature::kCollections)) history_->give_up_views();
   live_.service->set_rules(rules);
   account_->set_rules(rules_);
 }
@@ -141,7 +142,8 @@ void AuditedService::predict_reads(BytesView payload, const Visit& visit) {
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
   const auto permitted = store_.without_forbidden(author.client, request.service());
-  ExecutionTrace trace(live_, permitted ? *permitted : request.service(), *account_, true);
+  ExecutionTrace trace(live_, permitted ? *permitted : request.service(), *account_,
+                       LastWriters::kMostOfMembers);
   const Touched& touched = trace.touched();
   const std::vector<Node> told_of = trace.writers_told_of();
   response.set_service(live_.service->apply_from(author, request.service()));
@@ -211,11 +213,13 @@ void AuditedService::add_unnamed_reads(const Request& request, const Touched& to
   const auto add = [&read](std::optional<Node> node) {
     if (node) read.push_back(*node);
   };
+  const bool read_too_many = std::erase(read, LastWriters::kAnyUpdate) > 0;
+  const Node read_before = read_too_many ? account_->graph().end() : request.read_before();
   if (touched.reads_all) add(account_->records());
   if (!rules_.has(Feature::kExposure)) return;
-  if (request.read_before() > 0) {
+  if (read_before > 0) {
     const auto is_left_out = [this](Node update) { return history_->is_left_out(update); };
-    add(account_->all_before(request.read_before(), is_left_out));
+    add(account_->all_before(read_before, is_left_out));
     add(account_->past());
   }
   const bool read_older_state =
@@ -223,8 +227,7 @@ void AuditedService::add_unnamed_reads(const Request& request, const Touched& to
   if (read_older_state) add(account_->left_out(history_->left_out()));
   // Gates that were begun late, or again after an adoption, are not over what was forgotten.
   const bool looked_at_records = touched.reads_all || request.adoptions() > 0;
-  const bool gates_may_lack =
-      request.read_before() > 0 || (looked_at_records && account_->adoptions() > 0);
+  const bool gates_may_lack = read_before > 0 || (looked_at_records && account_->adoptions() > 0);
   if (read_older_state || (gates_may_lack && history_->keeps_forgotten_taint())) {
     add(account_->labels().worst_forgotten());
   }

@@ -8,16 +8,17 @@
 namespace steward::audit {
 
 ExecutionTrace::ExecutionTrace(const State& state, BytesView payload, const Account& account,
-                               bool finds_writers)
+                               std::size_t most_of_members)
     : state_(state),
       account_(account),
-      finds_writers_(finds_writers),
+      most_of_members_(most_of_members),
       touched_(touched_by(*state.service, payload, account.rules())) {
-  if (!finds_writers) return;
+  if (most_of_members == 0) return;
   if (touched_.runs_scripts) {
     before_ = dynamic_cast<const NamesRecords&>(*state.service).saved_tags();
   } else {
-    read_ = state.writers_of(touched_.reads, account, touched_.members);
+    read_ = state.writers.writers(touched_.reads, touched_.members, account, *state.service,
+                                  most_of_members);
   }
 }
 
@@ -32,7 +33,7 @@ std::vector<Node> ExecutionTrace::writers_told_of() const {
     overwritten[record.key].reads = use->second.writes;
     records.push_back(record);
   }
-  state_.writers.add_member_writers(records, overwritten, account_, found);
+  state_.writers.add_member_writers(records, overwritten, account_, found, most_of_members_);
   return found;
 }
 
@@ -63,7 +64,8 @@ void ExecutionTrace::use_whole(const std::vector<RecordId>& records) {
   for (const RecordId& record : records) {
     if (touched_.members.erase(record.key) > 0) emptied.push_back(record);
   }
-  if (finds_writers_) state_.writers.add_member_writers(emptied, {}, account_, read_);
+  if (most_of_members_ == 0) return;
+  state_.writers.add_member_writers(emptied, {}, account_, read_, most_of_members_);
 }
 
 void ExecutionTrace::add_scripts(const NamesRecords& service) {
@@ -72,7 +74,8 @@ void ExecutionTrace::add_scripts(const NamesRecords& service) {
   std::ranges::move(scripts.writes, std::back_inserter(touched_.writes));
   touched_.reads_all |= scripts.reads_all;
   touched_.writes_all |= scripts.writes_all;
-  if (before_) read_ = state_.writers.writers(touched_.reads, {}, account_, before_);
+  if (before_)
+    read_ = state_.writers.writers(touched_.reads, {}, account_, before_, most_of_members_);
 }
 
 }  // namespace steward::audit

@@ -12,8 +12,10 @@ namespace steward::audit {
 class ExecutionTrace {
  public:
   // Call it before the update is executed, which may delete a record and its last writer with it.
-  // The references outlive it. Without `finds_writers`, read() stays empty.
-  ExecutionTrace(const State& state, BytesView payload, const Account& account, bool finds_writers);
+  // The references outlive it. `most_of_members` is as in LastWriters. If it is 0, read() stays
+  // empty.
+  ExecutionTrace(const State& state, BytesView payload, const Account& account,
+                 std::size_t most_of_members);
 
   // The writers of what it overwrites, of which only its reply tells. Call it before the update
   // too.
@@ -34,7 +36,7 @@ class ExecutionTrace {
 
   const State& state_;
   const Account& account_;
-  const bool finds_writers_;
+  const std::size_t most_of_members_;
   Touched touched_;
   std::vector<Node> read_;
   Tags before_;  // only if scripts run

@@ -156,36 +156,42 @@ std::optional<Node> LastWriters::writer(const RecordId& record, const Account& a
 
 std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
                                        const MemberUses& members, const Account& account,
-                                       const TraceableService& service) const {
+                                       const TraceableService& service, std::size_t most) const {
   if (records.empty()) return {};
   const auto* tags = uses_tags(account) ? dynamic_cast<const NamesRecords*>(&service) : nullptr;
-  return writers(records, members, account, [tags](const RecordId& record) {
-    return tags == nullptr ? 0 : tags->tag_of(record);
-  });
+  return writers(
+      records, members, account,
+      [tags](const RecordId& record) { return tags == nullptr ? 0 : tags->tag_of(record); }, most);
 }
 
 std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
                                        const MemberUses& members, const Account& account,
-                                       const Tags& tags) const {
+                                       const Tags& tags, std::size_t most) const {
   std::vector<Node> found;
   for (const RecordId& record : records) {
     const auto update = writer(record, account, tags);
     if (update || account.past()) found.push_back(update ? *update : *account.past());
   }
-  add_member_writers(records, members, account, found);
+  add_member_writers(records, members, account, found, most);
   return found;
 }
 
 void LastWriters::add_member_writers(const std::vector<RecordId>& records,
                                      const MemberUses& members, const Account& account,
-                                     std::vector<Node>& found) const {
+                                     std::vector<Node>& found, std::size_t most) const {
+  const std::size_t end = found.size() + most;
   std::set<BytesView> done;
   for (const RecordId& record : records) {
     if (!may_have_members(account) || record.name.empty() || done.contains(record.name)) continue;
     const auto encoded = present_->get(key_of_record(record.hash, name_of_members(record)));
     if (!encoded) continue;
     done.insert(record.name);
-    MemberWriters(*encoded).add_writers(use_of(record, members), found);
+    const MemberUse* use = use_of(record, members);
+    if (found.size() >= end && (use == nullptr || use->reads_whole)) {
+      found.push_back(kAnyUpdate);
+      break;
+    }
+    MemberWriters(*encoded).add_writers(use, found);
   }
   std::sort(found.begin(), found.end());
   found.erase(std::unique(found.begin(), found.end()), found.end());

@@ -21,6 +21,10 @@ class LastWriters {
  public:
   // The last page says who wrote everything at once.
   static constexpr PageKey kPages = WriterBuckets::kPages + 1;
+  // A short request can read many collections whole. Beyond so many writers of their members,
+  // kAnyUpdate stands for the others.
+  static constexpr std::size_t kMostOfMembers = 2048;
+  static constexpr Node kAnyUpdate = ~Node{0};
 
   // A tag is the update's number plus 1, since 0 stands for none.
   static Node writer_with(std::uint64_t tag) { return tag - 1; }
@@ -33,12 +37,13 @@ class LastWriters {
   // Of all these records, each once, ascending. What nobody is known to have written counts as
   // written by the account's past, if there is one.
   std::vector<Node> writers(const std::vector<RecordId>& records, const MemberUses& members,
-                            const Account& account, const TraceableService& service) const;
+                            const Account& account, const TraceableService& service,
+                            std::size_t most = kMostOfMembers) const;
   std::vector<Node> writers(const std::vector<RecordId>& records, const MemberUses& members,
-                            const Account& account, const Tags& tags) const;
+                            const Account& account, const Tags& tags, std::size_t most) const;
   // Adds only the writers of members. `found` then has each writer once, ascending.
   void add_member_writers(const std::vector<RecordId>& records, const MemberUses& members,
-                          const Account& account, std::vector<Node>& found) const;
+                          const Account& account, std::vector<Node>& found, std::size_t most) const;
   void forget_members(const RecordId& record, const Account& account);
 
   // Lets all settled deletions go, so that equal histories give equal pages whenever each was made.

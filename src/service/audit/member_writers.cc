@@ -1,8 +1,8 @@
 #include "service/audit/member_writers.h"
 
 #include "common/probe.h"
+#include "common/varint.h"
 #include "service/kv/key_hash.h"
-#include "storage/records/node.h"
 
 namespace steward::audit {
 namespace {
@@ -17,10 +17,10 @@ std::uint8_t group_of_member(BytesView member) {
 // Each group is its number, its writer, and either 0 or the length of its only member plus 1.
 MemberWriters::MemberWriters(BytesView encoded) {
   while (!encoded.empty()) {
-    const auto number = static_cast<std::uint8_t>(records::take_number(encoded));
+    const auto number = static_cast<std::uint8_t>(take_number(encoded));
     Group& group = groups_.emplace_hint(groups_.end(), number, Group())->second;
-    group.writer = records::take_number(encoded);
-    if (const std::uint64_t length = records::take_number(encoded); length > 0) {
+    group.writer = take_number(encoded);
+    if (const std::uint64_t length = take_number(encoded); length > 0) {
       encoded.remove_prefix(group.only_member.emplace(encoded.substr(0, length - 1)).size());
     }
   }
@@ -29,9 +29,9 @@ MemberWriters::MemberWriters(BytesView encoded) {
 Bytes MemberWriters::encode() const {
   Bytes encoded;
   for (const auto& [number, group] : groups_) {
-    records::append_number(encoded, number);
-    records::append_number(encoded, group.writer);
-    records::append_number(encoded, group.only_member ? group.only_member->size() + 1 : 0);
+    append_number(encoded, number);
+    append_number(encoded, group.writer);
+    append_number(encoded, group.only_member ? group.only_member->size() + 1 : 0);
     if (group.only_member) encoded += *group.only_member;
   }
   return encoded;

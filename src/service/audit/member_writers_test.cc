@@ -63,6 +63,39 @@ TEST_F(MembersInTheGraph, AllMembersDecideWhetherAKeyAndItsDeadlineStay) {
   EXPECT_TRUE(taints({"SREM", "t", "a"}));
 }
 
+TEST_F(MembersInTheGraph, EmptyingAndRefillingInOneRequestHidesNoWriter) {
+  run(ann_, {"SADD", "banned", "a", "eve"});
+  run_bad({"SMOVE", "banned", "other", "eve"});
+  const Bytes both = kv_request({{"SREM", "banned", "a"}, {"SADD", "banned", "b"}});
+  apply(bob_.key, Provenance().request(both, true));
+  EXPECT_TRUE(taints({"SISMEMBER", "banned", "eve"}));
+}
+
+TEST_F(MembersInTheGraph, AnOverwrittenUpdateDecidesNoRandomChoice) {
+  for (int i = 0; i < 12; ++i) run(ann_, {"SADD", "s", std::to_string(i)});
+  run_bad({"SADD", "s", "x"});
+  run_as_new_user({"SREM", "s", "x"});
+  const Bytes popped = run(ann_, {"SPOP", "s"});
+  ASSERT_EQ(label(last_), Label::kNotAffected);
+  regenerate(VIEW_CLEAN);
+  ASSERT_FALSE(adopt(regenerated()).has_error());
+  EXPECT_EQ(run(bob_, {"SISMEMBER", "s", popped}), "0");
+}
+
+TEST_F(MembersInTheGraph, TooManyWritersCountAsAllEarlierUpdates) {
+  std::vector<Bytes> exists = {"EXISTS"};
+  for (int key = 0; key < 30; ++key) {
+    exists.push_back(std::to_string(key));
+    for (int i = 0; i < 100; ++i) run(ann_, {"SADD", exists.back(), std::to_string(i)});
+  }
+  EXPECT_FALSE(taints(exists));
+  run_bad({"SADD", exists.back(), "bad"});
+  EXPECT_TRUE(taints(exists));
+  const Bytes both = kv_request({exists, {"SET", "x", "1"}});
+  EXPECT_EQ(label(apply(bob_.key, Provenance().request(both, true)).written().update()),
+            Label::kSuspect);
+}
+
 TEST_F(MembersInTheGraph, TheCleanStateKeepsHonestMembersAndRandomChoices) {
   service_ = make_service(20);
   for (int i = 0; i < 300; ++i) run(ann_, {"SADD", "s", std::to_string(i)});

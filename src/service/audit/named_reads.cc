@@ -8,6 +8,10 @@
 namespace steward::audit {
 
 void name_reads(const std::vector<Node>& read, const Account& account, Response& response) {
+  if (!read.empty() && read.back() == LastWriters::kAnyUpdate) {
+    name_reads({read.begin(), read.end() - 1}, account, response);
+    return response.set_read_before(account.graph().end());
+  }
   const std::size_t named = std::min(read.size(), std::size_t{limits::kMaxDependencies - 1});
   for (std::size_t i = read.size() - named; i < read.size(); ++i) {
     *response.add_read() = account.dependency(read[i]);

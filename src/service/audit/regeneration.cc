@@ -17,6 +17,8 @@ constexpr std::uint64_t kHasContext = std::uint64_t{1} << 63;  // in the number 
 constexpr std::size_t kRemovedForEachUpdate = 16;
 constexpr std::size_t kBytesOfShortestDeadline = 16;
 constexpr std::size_t kMostDifferentNamed = 100;
+// No amendment can name all earlier updates at once, so it names as many as fit into its page.
+constexpr std::size_t kMostAmendedOfMembers = 1 << 18;
 
 }  // namespace
 
@@ -52,7 +54,7 @@ Bytes Executed::apply_to(State& state, const Account& account,
                          account);
   }
   const bool amends = amendments != nullptr && account.rules().has(Feature::kExposure);
-  ExecutionTrace trace(state, payload, account, amends);
+  ExecutionTrace trace(state, payload, account, amends ? kMostAmendedOfMembers : 0);
   auto* exact = dynamic_cast<NamesRecords*>(state.service.get());
   Bytes now = exact == nullptr ? state.service->apply(payload)
                                : exact->replay(payload, context ? context->rules : Rules::oldest());

@@ -2,8 +2,6 @@
 
 #include <bit>
 
-#include "storage/records/node.h"
-
 namespace steward::kv {
 namespace {
 
@@ -39,12 +37,6 @@ Bytes key_at_cursor(std::uint64_t cursor) {
 
 }  // namespace
 
-TreeNode root_in_head(BytesView head) {
-  if (head.empty()) return TreeNode();
-  records::take_number(head);
-  return TreeNode(Bytes(head));
-}
-
 BytesView Member::name() const {
   const BytesView key = draft_->whole(cell_.key);
   if (key.empty()) return value();
@@ -68,13 +60,8 @@ Collection::Collection(Draft& draft, const HashKey& hash_key, KeyType type, Byte
     : draft_(draft),
       hash_key_(hash_key),
       type_(type),
-      tree_(draft, root_in_head(head)),
-      changes_(records::take_number(head)) {}
-
-Bytes Collection::head_after_change() const {
-  Bytes head;
-  records::append_number(head, changes_ + 1);
-  return head + tree_.root().encoded();
+      tree_(draft, head.empty() ? TreeNode() : TreeNode(Bytes(head))) {
+  hash_key_[0] ^= 1U;  // Cursors must not reveal the positions of keys with the same names.
 }
 
 Bytes Collection::key_by_name(BytesView name) const {

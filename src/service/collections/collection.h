@@ -1,5 +1,5 @@
 // A hash, set, list or sorted set as entries of one tree (docs/protocols/collections.md#layout).
-// Its *head* is the value of its key: the number of its changes, and then the root. A missing key
+// Its *head* is the value of its key, and holds the root. A missing key
 // is an empty collection. Not thread-safe.
 #pragma once
 
@@ -12,8 +12,6 @@
 #include "service/kv/key_type.h"
 
 namespace steward::kv {
-
-TreeNode root_in_head(BytesView head);
 
 // It reads long texts only when they are asked for, and is valid until its collection changes.
 class Member {
@@ -36,13 +34,13 @@ class Collection {
  public:
   using Visit = std::function<bool(const Member&)>;  // False ends a walk.
 
-  // The first two arguments outlive it. `head` is empty for a new collection.
+  // `draft` outlives it. `head` is empty for a new collection.
   Collection(Draft& draft, const HashKey& hash_key, KeyType type, BytesView head);
-  Bytes head_after_change() const;
+  const Bytes& head() const { return tree_.root().encoded(); }
 
   KeyType type() const { return type_; }
-  std::uint64_t changes() const { return changes_; }
   std::uint64_t size() const { return tree_.size() / (is_sorted() ? 2 : 1); }
+  std::uint64_t levels() const { return tree_.root().level() + 1U; }
   bool empty() const { return tree_.root().cells() == 0; }
 
   // Hashes and sets are ranked by the hashes of their members.
@@ -81,10 +79,9 @@ class Collection {
   std::uint64_t rank_of(BytesView key) const { return tree_.rank_of(tree_.find(key)); }
 
   Draft& draft_;
-  const HashKey& hash_key_;
+  HashKey hash_key_;
   KeyType type_;
   OrderedTree tree_;
-  std::uint64_t changes_;
 };
 
 }  // namespace steward::kv

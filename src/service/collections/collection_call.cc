@@ -14,23 +14,21 @@ namespace steward::kv {
 namespace {
 
 // All of these are part of Feature::kCollections.
-constexpr std::uint64_t kMaxCommandWork = 64'000'000;  // beyond its allowance
-constexpr std::uint64_t kAllowedPerArgument = 48 << 10;
+constexpr std::uint64_t kMaxAllowedWork = 512'000'000;  // It bounds the memory of a draft.
 constexpr std::uint64_t kAllowedPerByte = 3 * Draft::kPricePerWrittenByte;
-constexpr int kMostAllowedArguments = 8192;
+// The size of a script does not bound its commands, so it pays one unit for so many allowed ones.
+constexpr std::uint64_t kAllowedPerUnitOfScript = 8;
 constexpr std::uint64_t kFreedForEachAdded = 2;
 constexpr std::uint64_t kPricePerOpenedKey = 2048;
 constexpr std::uint64_t kPricePerReplyPart = 192;
 
-// The size of a batch bounds the work that is in proportion to a request, so no budget pays for it.
-std::uint64_t allowance_of(const CommandSpec& spec, const Command& command) {
-  const bool lists_members = spec.members != Members::kUnnamed || spec.name.ends_with("push") ||
-                             spec.name.ends_with("pushx");
-  if (!lists_members) return kAllowedPerArgument;
-  const int arguments = std::min(command.args_size() - 2, kMostAllowedArguments);
-  std::uint64_t allowance = kAllowedPerArgument * static_cast<std::uint64_t>(arguments);
-  for (const Bytes& argument : command.args()) allowance += kAllowedPerByte * argument.size();
-  return allowance;
+bool is_allowed_descents(const CommandSpec& spec) {
+  return spec.on_collections != nullptr && !spec.takes_whole && !spec.stores();
+}
+
+Draft::Work most_work_of(const Call& call) {
+  const std::uint64_t budget = call.collection_budget;
+  return {budget, call.is_in_script ? kAllowedPerUnitOfScript * budget : kMaxAllowedWork};
 }
 
 }  // namespace
@@ -39,8 +37,9 @@ CollectionCall::CollectionCall(const Keyspace& map, const Call& call)
     : map_(map),
       call_(call),
       spec_(*find_command(call.command.args(0))),
-      allowance_(call.work_left_in_script ? 0 : allowance_of(spec_, call.command)),
-      draft_(map.nodes(), call.work_left_in_script.value_or(allowance_ + kMaxCommandWork)) {}
+      draft_(map.nodes(), most_work_of(call)) {
+  if (is_allowed_descents(spec_)) draft_.allow(2 * kPricePerOpenedKey);
+}
 
 void CollectionCall::read(const Keyspace& map, const Call& call, Value& reply) {
   CollectionCall running(map, call);
@@ -64,7 +63,8 @@ void CollectionCall::write_with(CollectionHandler handler, Keyspace& map, const 
 
 // Returns false if the reply has become an error.
 bool CollectionCall::finish(Value& reply) {
-  call_.work += draft_.work() - std::min(draft_.work(), allowance_);
+  const auto [budgeted, allowed] = draft_.work();
+  call_.work += budgeted + (call_.is_in_script ? allowed / kAllowedPerUnitOfScript : 0);
   if (error_.empty() && draft_.is_over_budget()) error_ = kTooManyMembers;
   if (!error_.empty()) set_error(reply, error_);
   return error_.empty();
@@ -83,7 +83,7 @@ bool CollectionCall::has_room() const {
     if (is_repeated(change)) continue;
     const Collection& now = change.open->collection;
     added -= static_cast<std::int64_t>(change.open->stored_bytes);
-    if (!now.empty()) added += std::ssize(change.key) + std::ssize(now.head_after_change());
+    if (!now.empty()) added += std::ssize(change.key) + std::ssize(now.head());
   }
   return added <= 0 || map_.has_room(static_cast<std::uint64_t>(added));
 }
@@ -98,7 +98,7 @@ void CollectionCall::commit(Keyspace& map) const {
     const Collection& now = change.open->collection;
     const auto old_nodes = change.open->is_replacement ? OldNodes::kDiscard : OldNodes::kKeep;
     if (!now.empty() && !is_repeated(change)) {
-      map.put_collection(change.key, now.type(), now.head_after_change(), old_nodes);
+      map.put_collection(change.key, now.type(), now.head(), old_nodes);
       if (change.open->is_replacement) map.set_deadline(change.key, std::nullopt);
     }
     if (!change.event.empty()) map.announce(change.key, now.type(), change.event);
@@ -115,10 +115,27 @@ bool CollectionCall::goes_on() const {
   return error_.empty() && !draft_.is_over_budget() && reply_bytes_ <= call_.reply_budget;
 }
 
-// The history omits some commands of a request, so a write cannot depend on its place there.
+// A write may split or merge a node, and a new score changes three places of its sorted set.
+void CollectionCall::allow_descent(const Collection& collection, std::size_t bytes) {
+  const bool writes = spec_.write != nullptr;
+  const std::uint64_t per_node =
+      Draft::kPricePerRead + 2 * Draft::kPricePerStep + (writes ? Draft::kPricePerWrite : 0);
+  const std::uint64_t paths = collection.type() == KeyType::kSortedSet ? 3 : 1;
+  const std::uint64_t nodes = paths * (collection.levels() - 1) + (writes ? 3 : 1);
+  draft_.allow(nodes * per_node + kAllowedPerByte * bytes);
+}
+
+BytesView CollectionCall::member_of(const Collection& collection, int position) {
+  allow_descent(collection, text(position).size());
+  return text(position);
+}
+
+// The history omits some commands of a request, so a write cannot depend on its place there. Nor
+// can it depend on overwritten updates, which the graph does not count.
 std::uint64_t CollectionCall::random_seed(const Collection& collection) const {
-  const std::uint64_t of_key = mix(map_.hash(command().args(1)) + collection.changes());
-  return mix(mix(of_key + call_.setting.client_time) + (spec_.read != nullptr ? call_.ordinal : 0));
+  const std::uint64_t of_key = mix(map_.hash(command().args(1)) + collection.size());
+  const bool keeps_place = spec_.read != nullptr || call_.is_in_script;
+  return mix(mix(of_key + call_.setting.client_time) + (keeps_place ? call_.ordinal : 0));
 }
 
 // --- arguments
@@ -185,6 +202,7 @@ Collection& CollectionCall::open(int position, KeyType type) {
   if (const auto known = keys_.find(key); known != keys_.end()) return known->second.collection;
   const Bytes head = stored ? map_.get(key).value() : Bytes();
   OpenKey opened{{draft_, map_.hash_key(), type, head}, stored ? key.size() + head.size() : 0};
+  if (is_allowed_descents(spec_) && keys_.size() < 2) allow_descent(opened.collection, 0);
   return keys_.emplace(key, std::move(opened)).first->second.collection;
 }
 

@@ -33,6 +33,12 @@ class CollectionCall {
   void fail(std::string_view error);
   bool goes_on() const;  // No error has occurred, and no limit is passed.
   void charge(std::uint64_t work) { draft_.charge(work); }
+  // The size of a batch bounds the work that is in proportion to a request. No budget therefore
+  // pays
+  // for the next descent into this collection, or for storing so many bytes of the arguments.
+  void allow_descent(const Collection& collection, std::size_t bytes);
+  // Returns the argument at this position, and allows a descent for it.
+  BytesView member_of(const Collection& collection, int position);
   // All servers draw the same numbers, and so does a replay of the history.
   std::uint64_t random_seed(const Collection& collection) const;
 
@@ -85,7 +91,6 @@ class CollectionCall {
   const Keyspace& map_;
   const Call& call_;
   const CommandSpec& spec_;
-  const std::uint64_t allowance_;
   Draft draft_;
   std::map<BytesView, OpenKey> keys_;
   std::optional<OpenKey> replacement_;

@@ -79,7 +79,7 @@ TEST_F(Collections, TooMuchWorkUndoesACommandATransactionAndAScript) {
   const std::string heavy = "ZUNIONSTORE z 1 s";
   const SavedState before = state();
   EXPECT_EQ(send("gateway", request_of_lines({heavy})).values(0).error(), kTooManyMembers);
-  for (const std::string& last : {heavy, std::string("SUNION s s s")}) {
+  for (const std::string& last : {heavy, std::string("SUNION s s s s s s")}) {
     Request transaction = request_of_lines({"SREM s member:1", last});
     transaction.set_atomic(true);
     EXPECT_TRUE(send("gateway", transaction).discarded());
@@ -88,6 +88,27 @@ TEST_F(Collections, TooMuchWorkUndoesACommandATransactionAndAScript) {
   EXPECT_EQ(call("EVAL redis.call('spop','s')_redis.pcall('zunionstore','z',1,'s') 0"), "ERR");
   EXPECT_EQ(call("SRANDMEMBER s -9000000000000000000"), "ERR");
   EXPECT_EQ(call("SCARD s"), "100000");
+}
+
+TEST_F(Collections, WholeCollectionsDrawOnTheBudgetAndSingleMembersDoNot) {
+  fill("ZADD z", 20'000, "1 ");
+  fill("SADD s", 60);
+  for (const char* line : {"COPY s t REPLACE", "SINTERCARD 2 s s"}) {
+    EXPECT_LT(send("gateway", request_of_lines(Lines(2000, line))).values_size(), 200) << line;
+    EXPECT_TRUE(store_.took_long());
+  }
+  store_.begin_batch();
+  Lines lines = {"ZREMRANGEBYRANK z 0 4999"};
+  for (int i = 0; i < 3000; ++i) lines.push_back("ZADD z 2 " + std::to_string(i));
+  Request transaction = request_of_lines(lines);
+  transaction.set_atomic(true);
+  EXPECT_FALSE(send("gateway", transaction).discarded());
+
+  Request later = request_of_lines({"HSET h a b", "ZREM z 7", "SMEMBERS s"});
+  later.set_reserved_bytes(1 << 20);
+  const Response response = send("gateway", later);
+  EXPECT_EQ(response.values_size(), 2);
+  EXPECT_EQ(response.stop(), STOP_BUDGET_SPENT);
 }
 
 TEST_F(Collections, APopWhoseReplyDoesNotFitTakesNothing) {
@@ -126,7 +147,20 @@ TEST_F(Collections, AWaiterHearsOnlyWhenItsKeyComesIntoBeing) {
   EXPECT_EQ(waiter.seen[handle], (Lines{"q=list", "q=zset"}));
 }
 
+TEST_F(Collections, ARuleForStringsGrantsNeitherSnapshotsNorWaiting) {
+  set_rule(true, "gateway", "-@all ~* +@string");
+  EXPECT_FALSE(store_.may_read_everything("gateway"));
+  EXPECT_FALSE(store_.permit_of_key("gateway").may_write_everything());
+  TestFollower waiter;
+  const Follower::Handle handle = waiter.subscribe(Topic::KEY, "q");
+  waiter.run(store_);
+  EXPECT_EQ(waiter.seen[handle], Lines{"NOPERM"});
+}
+
 TEST_F(Collections, Version7DoesNotKnowThem) {
+  call("SADD s a");
+  KvStore older = new_store(Rules(7));
+  EXPECT_FALSE(state().load_into(older));
   store_ = new_store(Rules(7));
   const Request request = request_of_lines({"HSET h a 1"});
   EXPECT_TRUE(send("gateway", request).values(0).error().starts_with("ERR unknown command"));

@@ -271,6 +271,7 @@ class CollectionTable {
                       .type = type,
                       .key_count_at = row.arguments.key_count_at,
                       .members = row.arguments.members,
+                      .takes_whole = row.complexity == kLinear || row.complexity == kAllDescents,
                       .blocks = blocks,
                       .replies_at_length = has_word(row.key_access, "access")});
   }

@@ -1,5 +1,6 @@
 #include "service/collections/draft.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/probe.h"
@@ -13,6 +14,13 @@ constexpr std::size_t kLongestValueInNode = 256;
 constexpr std::size_t kKeptOfLongKey = 32;
 
 }  // namespace
+
+void Draft::charge(std::uint64_t work) {
+  const std::uint64_t allowed = std::min(work, allowance_);
+  allowance_ -= allowed;
+  work_.allowed += allowed;
+  work_.budgeted += work - allowed;
+}
 
 Draft::OpenNode& Draft::load(RecordNumber node) {
   if (const auto open = nodes_.find(node); open != nodes_.end()) return open->second;
@@ -59,9 +67,10 @@ Text Draft::add_long(BytesView text, std::size_t kept) {
 
 BytesView Draft::whole(const Text& text) {
   if (text.record == 0) return text.kept;
-  charge(text.length);
+  work_.budgeted += text.length;
   if (const auto known = texts_.find(text.record); known != texts_.end()) return known->second;
-  charge(kPricePerRead + text.length);
+  charge(kPricePerRead);
+  work_.budgeted += 3 * text.length;
   return texts_.emplace(text.record, store_.get(text.record)).first->second;
 }
 

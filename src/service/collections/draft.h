@@ -19,14 +19,23 @@ class Draft {
   static constexpr std::uint64_t kPricePerWrittenByte = 8;  // of a long text
   static constexpr std::uint64_t kPricePerStep = 256;       // one search or change in memory
 
+  struct Work {
+    std::uint64_t budgeted = 0;
+    std::uint64_t allowed = 0;  // An allowance has covered it.
+  };
+
   // `store` outlives it, and does not change before commit().
-  Draft(const NodeStore& store, std::uint64_t most_work)
+  Draft(const NodeStore& store, Work most_work)
       : store_(store), records_made_(store.counters().records_made), most_work_(most_work) {}
 
-  void charge(std::uint64_t work) { work_ += work; }
-  std::uint64_t work() const { return work_; }
+  // It replaces what is left of the last allowance. None covers the bytes of stored texts.
+  void allow(std::uint64_t work) { allowance_ = work; }
+  void charge(std::uint64_t work);
+  Work work() const { return work_; }
   // Loops end early once this is true, so their results must then be dropped.
-  bool is_over_budget() const { return work_ > most_work_; }
+  bool is_over_budget() const {
+    return work_.budgeted > most_work_.budgeted || work_.allowed > most_work_.allowed;
+  }
 
   // A reference stays valid until its node is removed.
   const TreeNode& read(RecordNumber node) { return load(node).node; }
@@ -62,8 +71,9 @@ class Draft {
   std::vector<RecordNumber> garbage_;
   std::uint64_t removed_bytes_ = 0;
   std::uint64_t records_made_;
-  std::uint64_t most_work_;
-  std::uint64_t work_ = 0;
+  Work most_work_;
+  Work work_;
+  std::uint64_t allowance_ = 0;
 };
 
 }  // namespace steward::kv

@@ -24,6 +24,7 @@ void run_hset(CollectionCall& call, Value& reply) {
   if (call.name() == "hsetnx" && hash.find(call.text(2))) return set_count(reply, 0);
   std::uint64_t added = 0;
   for (int i = 2; i < call.words() && call.goes_on(); i += 2) {
+    call.allow_descent(hash, call.text(i).size() + call.text(i + 1).size());
     if (hash.put(call.text(i), call.text(i + 1))) ++added;
   }
   call.changed(1, "hset");

@@ -46,7 +46,7 @@ void run_push(CollectionCall& call, Value& reply) {
   const bool at_tail = call.name().starts_with('r');
   std::uint64_t size = list.size();
   for (int i = 2; i < call.words() && call.goes_on(); ++i, ++size) {
-    list.insert(at_tail ? size : 0, call.text(i));
+    list.insert(at_tail ? size : 0, call.member_of(list, i));
   }
   call.changed(1, at_tail ? "rpush" : "lpush");
   set_count(reply, size);

@@ -127,7 +127,7 @@ void run_lookup(CollectionCall& call, Value& reply) {
   const bool is_single = call.spec().members == Members::kOne;
   for (int i = 2; i < call.words() && call.goes_on(); ++i) {
     Value& part = is_single ? reply : *reply.mutable_array()->add_values();
-    tell_of_member(call, collection.find(call.text(i)), part);
+    tell_of_member(call, collection.find(call.member_of(collection, i)), part);
   }
 }
 
@@ -135,7 +135,7 @@ void run_remove(CollectionCall& call, Value& reply) {
   Collection& collection = call.open();
   std::uint64_t removed = 0;
   for (int i = 2; i < call.words() && call.goes_on(); ++i) {
-    if (collection.erase(call.text(i))) ++removed;
+    if (collection.erase(call.member_of(collection, i))) ++removed;
   }
   if (removed > 0) call.changed(1, call.name());
   set_count(reply, removed);
@@ -193,7 +193,7 @@ void run_sadd(CollectionCall& call, Value& reply) {
   Collection& set = call.open();
   std::uint64_t added = 0;
   for (int i = 2; i < call.words() && call.goes_on(); ++i) {
-    if (set.put(call.text(i))) ++added;
+    if (set.put(call.member_of(set, i))) ++added;
   }
   if (added > 0) call.changed(1, "sadd");
   set_count(reply, added);

@@ -5,7 +5,7 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "common/split_mix.h"
-#include "storage/records/node.h"
+#include "common/varint.h"
 
 namespace steward::kv {
 namespace {
@@ -36,7 +36,7 @@ void NodeStore::clear() {
 void NodeStore::discard(std::span<const RecordNumber> records) {
   if (records.empty()) return;
   Bytes list;
-  for (const RecordNumber record : records) records::append_number(list, record);
+  for (const RecordNumber record : records) append_number(list, record);
   records_.put(place_of_garbage(counters_.garbage_lists++), list);
 }
 
@@ -46,7 +46,7 @@ std::vector<RecordNumber> NodeStore::take_garbage() {
   STEWARD_CHECK(list.has_value());
   records_.erase(top);
   std::vector<RecordNumber> numbers;
-  for (BytesView in = *list; !in.empty();) numbers.push_back(records::take_number(in));
+  for (BytesView in = *list; !in.empty();) numbers.push_back(take_number(in));
   return numbers;
 }
 

@@ -23,12 +23,12 @@ class OrderedTreeTest : public testing::Test {
 
   // Returns the work.
   std::uint64_t change(const std::function<void(OrderedTree&)>& steps) {
-    Draft draft(store_, UINT64_MAX);
+    Draft draft(store_, {.budgeted = UINT64_MAX});
     OrderedTree tree(draft, TreeNode(root_.encoded()));
     steps(tree);
     root_ = tree.root();
     draft.commit(store_);
-    return draft.work();
+    return draft.work().budgeted;
   }
 
   void put_any(OrderedTree& tree) {
@@ -50,7 +50,7 @@ class OrderedTreeTest : public testing::Test {
   }
 
   void expect_entries(bool descends) {
-    Draft draft(store_, UINT64_MAX);
+    Draft draft(store_, {.budgeted = UINT64_MAX});
     Entries found;
     OrderedTree(draft, root_).walk({0, root_.entries(), descends}, [&](const Cell& cell) {
       found.emplace_back(draft.whole(cell.key), draft.whole(cell.value));

@@ -182,6 +182,7 @@ void run_zadd(CollectionCall& call, Value& reply) {
   std::optional<double> score;
   for (const auto& [number, name] : given) {
     if (!call.goes_on()) return;
+    call.allow_descent(set, name.size());
     const auto member = set.find(name);
     score = new_score(call, options, member, number);
     if (!score || (member && member->score() == *score)) continue;

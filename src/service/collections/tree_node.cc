@@ -4,26 +4,26 @@
 #include <utility>
 
 #include "common/check.h"
-#include "storage/records/node.h"
+#include "common/varint.h"
 
 namespace steward::kv {
 namespace {
 
 void append_text(Bytes& out, const Text& text) {
-  records::append_number(out, 2 * text.kept.size() + (text.record == 0 ? 0 : 1));
+  append_number(out, 2 * text.kept.size() + (text.record == 0 ? 0 : 1));
   if (text.record != 0) {
-    records::append_number(out, text.length);
-    records::append_number(out, text.record);
+    append_number(out, text.length);
+    append_number(out, text.record);
   }
   out += text.kept;
 }
 
 inline Text take_text(BytesView& in) {
-  const std::uint64_t first = records::take_number(in);
+  const std::uint64_t first = take_number(in);
   Text text{{}, first / 2};
   if (first % 2 == 1) {
-    text.length = records::take_number(in);
-    text.record = records::take_number(in);
+    text.length = take_number(in);
+    text.record = take_number(in);
   }
   text.kept = in.substr(0, first / 2);
   in.remove_prefix(text.kept.size());
@@ -44,8 +44,8 @@ TreeNode::TreeNode(Bytes encoded) : data_(std::move(encoded)) {
 
 Cell TreeNode::take_cell(BytesView& in) const {
   if (is_leaf()) return {take_text(in), take_text(in)};
-  const std::uint64_t entries = records::take_number(in);
-  const RecordNumber child = records::take_number(in);
+  const std::uint64_t entries = take_number(in);
+  const RecordNumber child = take_number(in);
   return {take_text(in), {}, child, entries};
 }
 
@@ -57,7 +57,7 @@ Cell TreeNode::cell(std::size_t index) const {
 
 std::uint64_t TreeNode::entries_in(std::size_t index) const {
   BytesView in = BytesView(data_).substr(starts_[index]);
-  return is_leaf() ? 1 : records::take_number(in);
+  return is_leaf() ? 1 : take_number(in);
 }
 
 std::uint64_t TreeNode::entries_before(std::size_t index) const {
@@ -104,8 +104,8 @@ void TreeNode::insert(std::size_t index, const Cell& cell) {
 void TreeNode::replace(std::size_t index, const Cell& cell) {
   Bytes encoded;
   if (!is_leaf()) {
-    records::append_number(encoded, cell.entries);
-    records::append_number(encoded, cell.child);
+    append_number(encoded, cell.entries);
+    append_number(encoded, cell.child);
   }
   append_text(encoded, cell.key);
   if (is_leaf()) append_text(encoded, cell.value);

@@ -49,8 +49,9 @@ struct Call {
   std::uint64_t& work;          // of the request so far; searches and metered commands add theirs
   std::uint64_t search_budget;  // KEYS says kSearchTooLong rather than cost more
   const Setting& setting;
-  std::uint64_t ordinal = 0;  // of the command in its request or script
-  std::optional<std::uint64_t> work_left_in_script = {};
+  std::uint64_t ordinal = 0;            // of the command in its request or script
+  std::uint64_t collection_budget = 0;  // Beyond it, a command says kTooManyMembers.
+  bool is_in_script = false;
 };
 using ReadHandler = void (*)(const Keyspace&, const Call&, Value& reply);
 using WriteHandler = void (*)(Keyspace&, const Call&, Value& reply);
@@ -89,6 +90,7 @@ struct CommandSpec {
   KeyType type = KeyType::kString;
   int key_count_at = 0;  // The argument at this position says how many further keys follow it.
   Members members = Members::kUnnamed;
+  bool takes_whole = false;        // It walks through whole collections.
   bool blocks = false;             // A gateway waits while the reply is a null or a null array.
   bool replies_at_length = false;  // Its reply may hold members or values.
 

@@ -1,7 +1,7 @@
 #include "service/kv/command_table.h"
 
 #include <algorithm>
-#include <unordered_map>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -51,14 +51,20 @@ std::string lower_case(std::string_view text) {
 }
 
 const CommandSpec* find_command(std::string_view name) {
-  constexpr std::size_t kLongestName = 32;
-  static const auto by_name = [] {
-    std::unordered_map<std::string_view, const CommandSpec*> all;
-    for (const CommandSpec& spec : all_rows()) all.emplace(spec.name, &spec);
+  // Names are letters only, whose cases differ in one bit.
+  const auto same = [](char given, char lower) { return (given | 0x20) == lower; };
+  const auto slot_of = [](std::string_view text) {
+    return 32 * (text.size() % 16) + (text.empty() ? 0 : static_cast<std::uint8_t>(text[0]) % 32U);
+  };
+  static const auto slots = [&] {
+    std::array<std::vector<const CommandSpec*>, 512> all;
+    for (const CommandSpec& spec : all_rows()) all.at(slot_of(spec.name)).push_back(&spec);
     return all;
   }();
-  const auto found = by_name.find(lower_case(name.substr(0, kLongestName)));
-  return found == by_name.end() ? nullptr : found->second;
+  for (const CommandSpec* spec : slots.at(slot_of(name))) {
+    if (std::ranges::equal(name, spec->name, same)) return spec;
+  }
+  return nullptr;
 }
 
 std::string unknown_command_error(const Command& command) {

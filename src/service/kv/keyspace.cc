@@ -4,7 +4,6 @@
 #include <bit>
 
 #include "common/split_mix.h"
-#include "service/collections/collection.h"
 #include "service/kv/bounded_records.h"
 
 namespace steward::kv {
@@ -172,7 +171,7 @@ void Keyspace::drop_collection(BytesView key, OldNodes old_nodes) {
   const RecordKey place = place_of(key);
   if (old_nodes == OldNodes::kDiscard) {
     std::vector<RecordNumber> below;
-    root_in_head(*trees_->values.get(place)).add_references(below);
+    TreeNode(*trees_->values.get(place)).add_references(below);
     trees_->nodes.discard(below);
   }
   trees_->values.set_tag(place, tag(key));

@@ -451,6 +451,11 @@ PageChanges KvStore::collect() {
 
 template <class Pages>
 bool KvStore::load_later_pages(const Pages& pages) {
+  const bool has_had_collections =
+      map_.has_collections() || (map_.uses_records() && map_.nodes().counters().records_made > 0);
+  // The stores that execute the history keep the oldest version, whatever they hold.
+  if (has_had_collections && rules_.has(Feature::kRecords) && !rules_.has(Feature::kCollections))
+    return false;
   return std::all_of(pages.lower_bound(kScriptsPage), pages.end(), [this](const auto& entry) {
     const PageKey key = entry.first;
     const std::optional<BytesView> page = entry.second;

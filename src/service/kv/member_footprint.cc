@@ -1,8 +1,7 @@
 #include "service/kv/member_footprint.h"
 
 #include <map>
-#include <utility>
-#include <vector>
+#include <set>
 
 #include "service/collections/scores.h"
 #include "service/kv/command_table.h"
@@ -34,6 +33,18 @@ void widen_use(audit::MemberUses& uses, BytesView key, bool writes) {
   use->second.writes_whole |= writes;
 }
 
+void add_whole_uses(const Request& request, audit::MemberUses& uses) {
+  for (const Command& command : request.commands()) {
+    if (check_call(command, Rules::newest())) continue;
+    const CommandSpec& spec = *find_command(command.args(0));
+    if (spec.has_no_data || spec.members != Members::kUnnamed) continue;
+    const bool writes = spec.write != nullptr;
+    if (writes && !spec.has_keys()) return uses.clear();  // a script, or FLUSHALL
+    for_each_key(spec, command, [&](const Bytes& key) { widen_use(uses, key, writes); });
+  }
+  for (const Bytes& entry : request.watches()) widen_use(uses, Watch::decode(entry).key, false);
+}
+
 }  // namespace
 
 bool overwrites_members(const CommandSpec& spec, const Command& command) {
@@ -44,30 +55,24 @@ bool overwrites_members(const CommandSpec& spec, const Command& command) {
 audit::MemberUses member_uses(const Keyspace& map, const Request& request) {
   audit::MemberUses uses;
   std::map<BytesView, KeyType> types;
-  std::vector<std::pair<const CommandSpec*, const Command*>> others;
+  std::set<BytesView> shrunk;
+
   for (const Command& command : request.commands()) {
     if (check_call(command, Rules::newest())) continue;
     const CommandSpec& spec = *find_command(command.args(0));
-    if (spec.has_no_data) continue;
-    if (spec.write != nullptr && !spec.has_keys()) return {};  // a script, or FLUSHALL
-    if (spec.members == Members::kUnnamed) {
-      others.emplace_back(&spec, &command);
-      continue;
-    }
+    if (spec.members == Members::kUnnamed) continue;
     const Bytes& key = command.args(1);
     add_named_members(spec, command, uses[key]);
-    // All members together decide whether a key keeps its type and its deadline.
+    // All members together decide whether a key keeps its type, its deadline and its tag.
     const auto stored = map.type(key);
     const KeyType type = types.try_emplace(key, stored.value_or(spec.type)).first->second;
-    if (type != spec.type || (removes_members(spec) && stored && map.deadline(key))) {
-      widen_use(uses, key, true);
-    }
+    const bool removes = removes_members(spec);
+    if (removes) shrunk.insert(key);
+    const bool may_lose_deadline = removes && stored && map.deadline(key);
+    const bool may_recreate = !removes && spec.write != nullptr && shrunk.contains(key);
+    if (type != spec.type || may_lose_deadline || may_recreate) widen_use(uses, key, true);
   }
-  for (const auto& [spec, command] : others) {
-    const bool writes = spec->write != nullptr;
-    for_each_key(*spec, *command, [&](const Bytes& key) { widen_use(uses, key, writes); });
-  }
-  for (const Bytes& entry : request.watches()) widen_use(uses, Watch::decode(entry).key, false);
+  add_whole_uses(request, uses);
   return uses;
 }
 

@@ -25,6 +25,8 @@ constexpr std::string_view kTooMuchWork =
 constexpr std::uint64_t kAnyWork = std::numeric_limits<std::uint64_t>::max();
 // An ordered KEYS of a client that cannot continue with SCAN: about a million keys.
 constexpr std::uint64_t kMaxUnreservedWork = 1 << 30;
+// One command on collections, and a transaction before such a command, may cost so much.
+constexpr std::uint64_t kMaxCollectionWork = 128'000'000;
 // A pipeline that is out of work goes on in another request if it has come one part in so many of
 // its way. Otherwise sending the rest again and again would cost more than the searches.
 constexpr int kMostPipelineParts = 32;
@@ -69,6 +71,7 @@ struct Budget {
   std::uint64_t search = kAnyWork;   // of one KEYS
   bool batch_is_spent = false;
   Access access = Access::kReadWrite;
+  std::uint64_t spent = 0;  // by the client's key in this batch
 };
 
 // `Map` is a const Keyspace for queries.
@@ -148,9 +151,18 @@ class Runner {
 
   bool work_is_spent() const { return work_ >= budget_.request || budget_.batch_is_spent; }
 
+  // Once it is 0, only those commands succeed whose work is in proportion to their arguments.
+  std::uint64_t collection_budget() const {
+    const std::uint64_t most = request_.atomic() ? kMaxCollectionWork : budget_.request;
+    return work_ >= most || budget_.batch_is_spent ? 0 : kMaxCollectionWork;
+  }
+
   // Returns false if the command draws on a budget that is spent. An invalid one has no `spec`.
   bool admit(const CommandSpec* spec) {
     is_metered_ = spec != nullptr && spec->is_metered;
+    // The attempts that fail for a spent budget are bounded too.
+    if (spec != nullptr && spec->on_collections != nullptr)
+      return budget_.spent + work_ < 2 * kMaxCollectionWork;
     const bool is_search = spec != nullptr && spec->searches;
     if ((is_search || is_metered_) && work_is_spent()) return false;
     has_searched_ |= is_search;
@@ -166,9 +178,13 @@ class Runner {
     const std::size_t in_reservation = room_in_reservation();
     const Outcome too_large =
         in_reservation < in_result ? Outcome::kBeyondReservation : Outcome::kNoRoom;
-    const Call call{command,  std::min(in_result, in_reservation),
-                    work_,    budget_.search,
-                    setting_, static_cast<std::uint64_t>(response_.values_size())};
+    const Call call{command,
+                    std::min(in_result, in_reservation),
+                    work_,
+                    budget_.search,
+                    setting_,
+                    static_cast<std::uint64_t>(response_.values_size()),
+                    collection_budget()};
     if (problem) {
       set_error(reply, *problem);
     } else if (const auto refusal = check_permit(*spec, command)) {
@@ -215,7 +231,12 @@ class Runner {
     awaited_ = read_at_own_time(map_, spec, call, reply);
     if (awaited_ != 0 && waits_for_overdue_key()) return Outcome::kAwaitsTime;
     if (reply.error() == kSearchTooLong) return Outcome::kSearchTooLong;
-    return is_whole_ && reply.error() == kTooManyMembers ? Outcome::kNoRoomInStore : Outcome::kDone;
+    return reply.error() == kTooManyMembers ? after_too_many_members(call) : Outcome::kDone;
+  }
+
+  Outcome after_too_many_members(const Call& call) const {
+    if (call.collection_budget == 0) return Outcome::kNoWork;
+    return is_whole_ ? Outcome::kNoRoomInStore : Outcome::kDone;
   }
 
   // A read waits only in a transaction that writes.
@@ -247,8 +268,9 @@ class Runner {
     }
     if (setting_.publisher != nullptr) setting_.publisher->begin_command(spec.name);
     spec.write(map_, call, reply);
+    if (reply.error() == kTooManyMembers) return after_too_many_members(call);
     const bool is_too_large = reply.error() == kValueTooLarge || reply.error() == kPageFull ||
-                              reply.error() == kTooManyMembers || reply.error() == kStillMoving;
+                              reply.error() == kStillMoving;
     return is_whole_ && is_too_large ? Outcome::kNoRoomInStore : Outcome::kDone;
   }
 
@@ -355,6 +377,7 @@ Cost run_update(Keyspace& map, const Request& request, const Setting& setting, s
   const bool has_budgets = rules.has(Feature::kWorkBudget);
   Budget budget = has_budgets ? budget_of(request, rules) : Budget();
   budget.access = access;
+  budget.spent = spent;
   const bool undoes = rules.has(Feature::kReservedResults);
   if (undoes) {
     budget.search = std::min(budget.search, kMaxUnreservedWork);

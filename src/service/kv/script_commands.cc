@@ -116,7 +116,8 @@ class ScriptCommands {
       const auto left =
           static_cast<std::uint64_t>(std::max<std::int64_t>(script::hooks::host.work_left, 0));
       execute(*spec,
-              {command, kMostReplyBytesInScript, work, kMaxBatchWork, setting_, ++executed_, left},
+              {command, kMostReplyBytesInScript, work, kMaxBatchWork, setting_, ++executed_, left,
+               true},
               reply);
       // A search stops once it has passed the budget, so such a reply is incomplete.
       if (reply.ByteSizeLong() > kMostReplyBytesInScript) set_error(reply, kReplyTooLarge);
