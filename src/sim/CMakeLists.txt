@@ -19,6 +19,9 @@ steward_library(sim
     attacks/attacks_messages.cc checks/naive_rules.cc checks/naive_store.cc
     checks/subscriber_check.cc workloads/confined_writer.cc workloads/follower_host.cc
     workloads/message_users.cc
+    checks/collection_check.cc checks/naive_collection.cc checks/naive_members.cc
+    workloads/collection_commands.cc workloads/collection_site.cc workloads/collection_users.cc
+    workloads/queue_consumer.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim
@@ -29,6 +32,6 @@ steward_test(sim
     swarm_test.cc cluster/client_pool_test.cc cluster/cluster_test.cc attacks/corruption_test.cc
     faults/disk_faults_test.cc cluster/epoch_driver_test.cc faults/fault_injector_test.cc
     cluster/supervisor_test.cc
-    attacks/attacks_pace_test.cc workloads/message_users_test.cc
+    attacks/attacks_pace_test.cc workloads/message_users_test.cc workloads/collection_users_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)

@@ -71,6 +71,11 @@ bool has_backlog(const RunFacts& run) {
          reached_probe("server of Steward executes batches of its backlog")(run);
 }
 
+// Blocking pops wait for signals too.
+bool has_subscribers(const RunFacts& run) {
+  return run.drawn.world.has_message_users && reached_probe("client is told of a signal")(run);
+}
+
 struct PairedFeature {
   std::string name;
   FeatureTest is_in;
@@ -98,7 +103,8 @@ std::vector<PairedFeature> paired_features() {
       {"restore after earlier use", reached_probe("snapshot restored after earlier updates")},
       {"deadlines", reached_probe("expired key removed")},
       {"permissions", reached_probe("command refused by a rule")},
-      {"messages", reached_probe("client is told of a signal")},
+      {"messages", has_subscribers},
+      {"collections", reached_probe("node of a collection split")},
       {"packs", reached_probe("pack executed")},
       {"reservations", reached_probe("result outgrows its reservation")},
       {"large values", has_large_values},

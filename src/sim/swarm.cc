@@ -128,6 +128,7 @@ class MechanismDraw {
     draw_large_state();
     draw_fast_links();
     draw_messages();
+    draw_collections();
     draw_admission();
     draw_renewal();
     draw_outages();
@@ -529,6 +530,13 @@ class MechanismDraw {
     run_.world.has_tiny_log = chosen("a tiny message log", 2);
   }
 
+  void draw_collections() {
+    if (!chosen("further users work on collections with blocking pops", 6)) return;
+    run_.world.has_collection_users = true;
+    run_.world.workload.other_requests += 9;  // One is the writer's, and four are each consumer's.
+    run_.world.has_bursts_of_garbage = chosen("large collections are deleted", 3);
+  }
+
   // A key has room for one request of each user. Retries exceed that while servers are slow.
   void draw_admission() {
     if (!exemptions::admission_may_be_small(run_.bulk_pause || run_.burst)) return;
@@ -537,7 +545,8 @@ class MechanismDraw {
     const std::size_t frame = replica::Admission::kFrameOverhead + 512 + workload.payload_bytes;
     replica::Admission::Limits limits;
     // A writer has one request, and each of two followers has an update, a read and a wait.
-    const std::uint32_t users = workload.users + (run_.world.has_message_users ? 7 : 0);
+    const std::uint32_t users = workload.users + (run_.world.has_message_users ? 7 : 0) +
+                                (run_.world.has_collection_users ? 9 : 0);
     limits.source_bytes = frame * users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
     // A pack holds the payload twice, and admission wants twice its size.

@@ -128,7 +128,7 @@ bool World::settle(Duration bound) {
     return !checker_.has_deadlines() && client_pool_.idle() &&
            (!reconfigurer_ || reconfigurer_->is_idle()) && epoch_driver_.servers_are_settled();
   };
-  if (client_pool_.message_users() != nullptr) bound += exemptions::kTimeForFollowersToRest;
+  if (client_pool_.has_followers()) bound += exemptions::kTimeForFollowersToRest;
   const Duration end = events_.now() + bound;
   while (!is_settled()) {
     if (events_.now() >= end) {

@@ -37,6 +37,8 @@ struct WorldOptions {
   bool has_burst_of_deadlines = false;
   bool has_message_users = false;  // sim/workloads/message_users.h describes them.
   bool has_tiny_log = false;
+  bool has_collection_users = false;  // sim/workloads/collection_users.h describes them.
+  bool has_bursts_of_garbage = false;
   WallClocks clocks = {};
   // This function receives a readable line for each thing that happens, as it happens.
   std::function<void(Duration at, const std::string& what)> tell;

@@ -101,7 +101,7 @@ std::vector<std::string> Corruption::corrupt_sites_at_random(bool first_site) {
     draw_timing_strategies(insight_into(cluster_, env_.events), env_.config, true,
                            apart_for_timing(random_), strategies);
     if (env_.config.cross_site_answers) {
-      if (clients_.message_users() != nullptr) strategies.push_back(mislead_followers());
+      if (clients_.has_followers()) strategies.push_back(mislead_followers());
       strategies.push_back(deceive_clients(static_cast<Deceit>(random_.below(4))));
     }
     std::string line = "byzantine: all of site " + std::to_string(site);
@@ -137,7 +137,7 @@ std::string Corruption::corrupt_with_drawn_attacks(const std::vector<ServerId>& 
   if (env_.config.epoch_recovery && !is_executor) {
     strategies.push_back(mislead_quarantine(random_.below(3) != 0));
   }
-  if (clients_.message_users() != nullptr) strategies.push_back(mislead_followers());
+  if (clients_.has_followers()) strategies.push_back(mislead_followers());
   std::string line = "byzantine:";
   for (const ServerId server : servers) line += " " + to_string(server);
   for (const StrategyPtr& strategy : strategies) line += ", " + strategy->name();

@@ -17,6 +17,7 @@
 //                  gives, in which each session's timestamps count once and in order (reference.h)
 //   permissions    exactly what the rules forbid is refused, and it has no effect (naive_store.h)
 //   messages       subscribers see theirs once each and in the agreed order (subscriber_check.h)
+//   collections    replies equal those of plain vectors, and no record leaks (collection_check.h)
 #pragma once
 
 #include <cstdint>
@@ -56,6 +57,7 @@ class Checker {
     reference_->set_accountability(is_kept, epoch);
   }
   void compare_with(NaiveStore& model) { reference_->compare_with(model); }
+  void compare_with(CollectionCheck& check) { reference_->compare_with(check); }
   void count_clocks_as(const ClusterConfig& config) { config_ = config; }  // that of its epoch
 
   // From now on a Byzantine server.

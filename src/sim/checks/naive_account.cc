@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "crypto/sha256.h"
 #include "sim/checks/naive_store.h"
 
@@ -67,25 +68,35 @@ void NaiveAccount::stop() {
   under_gates_ = adoptions_ = 0;
   updates_.clear();
   writers_.clear();
+  members_ = {};
   marks_.clear();
   left_out_.clear();
 }
 
 Bytes NaiveAccount::run_in_store(const Author& author, BytesView payload) {
   Bytes result = store_->apply_from(author, payload);
+  if (collections_ != nullptr) collections_->executed(payload, result, *store_);
   if (model_ == nullptr) return result;
   model_->executed(author.client, payload, result, store_->time());
   model_->log_ends_at(store_->signal(wire::Signal::kMessages));
   return result;
 }
 
+void NaiveAccount::advance_time(UnixMs now) {
+  store_->advance_time(now);
+  if (collections_ != nullptr) collections_->follow(*store_);
+}
+
 void NaiveAccount::remove_expired() {
-  if (model_ == nullptr) return store_->remove_expired();
   for (const auto& one : store_->take_expired(kRemovedEachBatch + store_->earned_removals())) {
+    members_.forget(one.record.key);
+    if (model_ == nullptr) continue;
     model_->expired(one.record.key, store_->time());
     if (is_kept_) name_sources(one.messages, writers_of({one.record.key}));
   }
-  model_->log_ends_at(store_->signal(wire::Signal::kMessages));
+  if (has_garbage()) probe<"garbage outlasts a batch">();
+  if (collections_ != nullptr) collections_->follow(*store_);
+  if (model_ != nullptr) model_->log_ends_at(store_->signal(wire::Signal::kMessages));
 }
 
 // Sources take room in the log, and so decide what it drops.
@@ -160,7 +171,8 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   response.set_adoptions(adoptions_);
   if (!keys_of(inner, {"GETANY"}).empty()) return read_any(inner, response);
   const Effect effect = apply_to_store(author, inner);
-  const std::set<std::uint64_t> read = writers_of(effect.reads);
+  std::set<std::uint64_t> read = writers_of(effect.reads);
+  read.merge(members_.read_by(effect.steps, effect.reads, effect.writes));
   response.set_service(effect.result);
   if (effect.writes.empty() && store_->last_messages().empty()) {
     for (const std::uint64_t update : read) *response.add_read() = dependency(update);
@@ -183,7 +195,16 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   if (update.is_untracked) add_gates();
   update.request = inner;
   updates_.push_back(std::move(update));
-  for (const Bytes& key : effect.writes) writers_[key] = updates_.size() - 1;
+  note_writes(effect, response);
+}
+
+void NaiveAccount::note_writes(const Effect& effect, audit::Response& response) {
+  for (const std::uint64_t told : members_.told_of(effect.steps, writers_)) {
+    *response.add_read() = dependency(told);
+  }
+  for (const Bytes& key : effect.writes) {
+    if (members_.note(effect.steps, key, updates_.size() - 1)) writers_[key] = updates_.size() - 1;
+  }
   name_sources(store_->last_messages(), {updates_.size() - 1});
   *response.mutable_written() = dependency(updates_.size() - 1);
   if (!effect.reads.empty()) *response.add_read() = response.written();
@@ -228,6 +249,8 @@ NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
       effect.writes.insert(command.args(1));
     }
   }
+  if (collections_ != nullptr) effect.steps = collections_->steps();
+  NaiveMembers::add_keys(effect.steps, effect.reads, effect.writes);
   const audit::Touched scripts = store_->touched_by_scripts();
   for (const audit::RecordId& record : scripts.reads) effect.reads.insert(record.key);
   for (const audit::RecordId& record : scripts.writes) effect.writes.insert(record.key);
@@ -326,6 +349,7 @@ void NaiveAccount::add_exposed(std::vector<audit::UpdateLabel>& labels) const {
 }
 
 void NaiveAccount::adopt(audit::View view) {
+  STEWARD_CHECK(collections_ == nullptr);
   const std::vector<audit::UpdateLabel> all = labels();
   store_ = at_start_ ? std::make_unique<kv::KvStore>(*at_start_) : new_store();
   store_->set_rules(rules_);

@@ -16,6 +16,7 @@
 #include "service/batch_budget.h"
 #include "service/kv/kv_store.h"
 #include "service/timed.h"
+#include "sim/checks/naive_members.h"
 
 namespace steward::sim {
 
@@ -31,10 +32,11 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
   void move_to_records(std::uint64_t bytes) override { store_->move_to_records(bytes); }
   void begin_batch() override { store_->begin_batch(); }
   bool took_long() const override { return !was_refused_ && store_->took_long(); }
-  void advance_time(UnixMs now) override { store_->advance_time(now); }
+  void advance_time(UnixMs now) override;
   // A key that expires keeps its last writer.
   void remove_expired() override;
   bool has_deadlines() const override { return store_->has_deadlines(); }
+  bool has_garbage() const override { return store_->has_garbage(); }
   std::optional<UnixMs> next_expiry(UnixMs after) const override {
     return store_->next_expiry(after);
   }
@@ -48,6 +50,7 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
 
   kv::KvStore& store() { return *store_; }
   void compare_with(NaiveStore& model) { model_ = &model; }
+  void compare_with(CollectionCheck& check) { collections_ = &check; }  // No adoption may follow.
   bool has_writes() const { return is_kept_ && first_ + updates_.size() > 0; }
 
   bool is_kept() const { return is_kept_; }
@@ -68,6 +71,7 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
     Bytes result;
     std::set<Bytes> reads;
     std::set<Bytes> writes;
+    NaiveMembers::Steps steps = {};
   };
   // In the order in which marks are listed: kind, update, client, from which update on.
   using Mark = std::tuple<int, std::uint64_t, Bytes, std::uint64_t>;
@@ -80,6 +84,7 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
   Bytes apply_plain(const Author& author, const kv::Request& request);
   Bytes apply_without_graph(const Author& author, const audit::Request& request);
   void execute(const Author& author, const audit::Request& request, audit::Response& response);
+  void note_writes(const Effect& effect, audit::Response& response);
   void add_gates();
   void read_any(kv::Request request, audit::Response& response);
   void follow(const audit::Order& order, audit::Response& response);
@@ -95,6 +100,7 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
 
   std::unique_ptr<kv::KvStore> store_ = new_store();
   NaiveStore* model_ = nullptr;
+  CollectionCheck* collections_ = nullptr;
   bool is_kept_;
   bool was_refused_ = false;  // The last request has not reached the store.
   std::uint32_t start_epoch_ = 0;
@@ -105,6 +111,7 @@ class NaiveAccount final : public StateMachine, public BatchBudget, public Timed
   std::uint64_t under_gates_ = 0;      // The servers have gates over the updates before this index,
   bool has_gate_of_left_out_ = false;  // and perhaps over those that were left out.
   std::map<Bytes, std::uint64_t> writers_;  // by key
+  NaiveMembers members_;
   std::vector<Update> updates_;
   std::set<Mark> marks_;
   std::uint64_t adoptions_ = 0;

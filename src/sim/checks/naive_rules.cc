@@ -27,6 +27,7 @@ bool rule_allows(const std::set<Bytes>& rule, const CommandWords& command) {
 }  // namespace
 
 bool fits_pattern(BytesView pattern, BytesView name) {
+  if (pattern == "[^@]*") return !name.empty() && name[0] != '@';
   if (pattern.ends_with('*')) {
     pattern.remove_suffix(1);
     name = name.substr(0, pattern.size());
@@ -58,6 +59,7 @@ bool NaiveRules::allows(const Asker& asker, const CommandWords& command) const {
 }
 
 bool NaiveRules::allows(const Asker& asker, const kv::Topic& topic) const {
+  if (topic.kind() == kv::Topic::KEY) return lets_read(asker, topic.name());
   if (topic.kind() == kv::Topic::PREFIX) {
     return allows(asker, CommandWords{"GET", topic.name() + "*"});
   }

@@ -69,6 +69,11 @@ void Reference::compare_with(NaiveStore& model) {
   account.compare_with(model);
 }
 
+void Reference::compare_with(CollectionCheck& check) {
+  collections_ = &check;
+  dynamic_cast<NaiveAccount&>(*service_).compare_with(check);
+}
+
 void Reference::begin_batch() {
   (void)service_->collect();  // keeps the list of changed pages short
   begin_batch_of(*service_);
@@ -167,6 +172,7 @@ void Reference::restore() {
     store_in(*service_).continue_after_restore(store_in(*replaced).lasting_state());
   }
   if (model_ != nullptr) compare_with(*model_);
+  if (collections_ != nullptr) compare_with(*collections_);
   restore_id_.clear();
   is_new_ = false;
 }

@@ -18,6 +18,7 @@
 
 namespace steward::sim {
 
+class CollectionCheck;
 class NaiveStore;
 
 class Reference {
@@ -31,6 +32,7 @@ class Reference {
   void set_accountability(bool is_kept, std::uint32_t epoch);
   // The model hears of all that the key-value store executes from now on.
   void compare_with(NaiveStore& model);
+  void compare_with(CollectionCheck& check);
   void begin_batch();
   void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session or
@@ -76,6 +78,7 @@ class Reference {
   std::shared_ptr<const crypto::KeyDirectory> keys_;  // of the newest epoch
   std::unique_ptr<StateMachine> service_;
   NaiveStore* model_ = nullptr;
+  CollectionCheck* collections_ = nullptr;
   const std::size_t most_sessions_;
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;

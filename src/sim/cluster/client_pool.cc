@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/workloads/collection_users.h"
 #include "sim/workloads/message_users.h"
 
 namespace steward::sim {
@@ -12,6 +13,7 @@ constexpr Duration kBadClientsAfterRestoreBegins = 200ms;
 // These clients have generators of their own, so that they do not shift the other draws of a run.
 constexpr std::uint64_t kLeaseSeed = 0x1ea5eULL;
 constexpr std::uint64_t kMessageSeed = 0x3e55a9eULL;
+constexpr std::uint64_t kCollectionSeed = 0xc011ec7ULL;
 constexpr std::uint64_t kBadClientSeed = 0xbadc11e27ULL;
 
 }  // namespace
@@ -34,6 +36,11 @@ ClientPool::ClientPool(const Environment& environment, Network& network, const C
   Random bad(options.seed ^ kBadClientSeed);
   for (const auto& key : env_.keys.bad_clients) {
     add_bad_client(key, options.bad_client_pause, bad.fork());
+  }
+  if (options.has_collection_users) {
+    collection_users_ = std::make_unique<CollectionUsers>(
+        env_, Random(options.seed ^ kCollectionSeed), options.has_bursts_of_garbage);
+    for (const auto& clients : clients_) collection_users_->add(*clients);
   }
   if (!options.has_message_users) return;
   message_users_ = std::make_unique<MessageUsers>(env_, Random(options.seed ^ kMessageSeed),
@@ -89,6 +96,7 @@ void ClientPool::stop() {
 
 bool ClientPool::idle() const {
   if (message_users_ && !message_users_->are_idle()) return false;
+  if (collection_users_ && !collection_users_->are_idle()) return false;
   return std::ranges::all_of(clients_,
                              [](const auto& one) { return one->is_deceived() || one->idle(); });
 }

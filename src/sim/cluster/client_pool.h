@@ -18,6 +18,7 @@
 
 namespace steward::sim {
 
+class CollectionUsers;
 class MessageUsers;
 
 class ClientPool {
@@ -44,6 +45,8 @@ class ClientPool {
   const std::vector<std::unique_ptr<BadClient>>& bad_clients() const { return bad_clients_; }
   const LeaseUsers& lease_users() const { return lease_users_; }
   const MessageUsers* message_users() const { return message_users_.get(); }  // It may be null.
+  const CollectionUsers* collection_users() const { return collection_users_.get(); }  // Likewise.
+  bool has_followers() const { return message_users_ || collection_users_; }
 
   // The server with this key has started or stopped. A message in flight is lost with its
   // connection.
@@ -69,6 +72,7 @@ class ClientPool {
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
   std::unique_ptr<MessageUsers> message_users_;
+  std::unique_ptr<CollectionUsers> collection_users_;
   std::unique_ptr<RestoredStart> restore_;
   bool is_restoring_ = false;
   bool has_stopped_ = false;

@@ -89,7 +89,9 @@ RestoredStart::RestoredStart(const Environment& environment, SiteClients& client
     add_update(operators_command({"WATCH", "after"}));  // Its version must be a new one.
   }
   env_.checker.expect_restore(std::move(history), [is_kept = env_.config.accountability.enabled] {
-    return std::make_unique<NaiveAccount>(is_kept);
+    auto account = std::make_unique<NaiveAccount>(is_kept);
+    account->store().adopt_hash_key(kOldHashKey);  // It decides the order of members.
+    return account;
   });
 }
 

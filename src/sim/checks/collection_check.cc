@@ -1,0 +1,155 @@
+#include "sim/checks/collection_check.h"
+
+#include <algorithm>
+
+#include "common/probe.h"
+#include "service/kv/reply.h"
+#include "sim/workloads/collection_commands.h"
+
+namespace steward::sim {
+namespace {
+
+// Other workloads spend the work of the same client key, and the order that allows scripts can
+// fail. Such a command must leave no trace.
+bool is_put_off(BytesView error, const kv::KvStore& store) {
+  return error.starts_with("ERR too much work in one pipeline") ||
+         error.starts_with("ERR this script is not allowed") ||
+         (error == kv::kStillMoving && store.unmoved_bytes() > 0);
+}
+
+bool is_about_collections(const kv::Request& request) {
+  if (request.commands().empty() || request.commands(0).args_size() < 2) return false;
+  const Bytes& word = request.commands(0).args(1);
+  return word.starts_with('#') || word == kBulkScript;
+}
+
+std::string abridged(const std::vector<Bytes>& words) {
+  std::string text;
+  for (const Bytes& word : words) text += (text.empty() ? "" : " ") + word.substr(0, 16);
+  return "'" + text.substr(0, 100) + "'";
+}
+
+}  // namespace
+
+FlatReply flatten(const kv::Value& reply) {
+  if (reply.has_error()) return {reply.error().substr(0, reply.error().find(' '))};
+  if (reply.has_integer()) return {std::to_string(reply.integer())};
+  if (reply.has_simple() || reply.has_bulk() || reply.has_real()) {
+    return {reply.simple() + reply.bulk() + reply.real()};
+  }
+  std::vector<FlatReply> parts;
+  for (const kv::Values* list : {&reply.array(), &reply.set(), &reply.pairs()}) {
+    for (const kv::Value& one : list->values()) parts.push_back(flatten(one));
+  }
+  for (int i = 1; i < reply.map().values_size(); i += 2) {
+    parts.push_back({reply.map().values(i - 1).bulk(), reply.map().values(i).bulk()});
+  }
+  if (reply.has_set() || reply.has_map()) std::ranges::sort(parts);
+  FlatReply flat;
+  for (const FlatReply& part : parts) flat.insert(flat.end(), part.begin(), part.end());
+  return flat;
+}
+
+void CollectionCheck::follow(kv::KvStore& store) {
+  log_end_ = store.signal(wire::Signal::kMessages);
+  const bool is_empty = keys_.empty() && request_time_ != 0 && !store.has_deadlines();
+  if (is_empty && store.records_of_members().size() > 0)
+    violation("records outlive all collections");
+  const auto is_over = [now = store.time()](const auto& one) {
+    return one.second.deadline.value_or(now) < now;
+  };
+  if (std::erase_if(keys_, is_over) == 0) return;
+  probe<"collection expires">();
+  answer_queries();
+}
+
+void CollectionCheck::executed(BytesView payload, const Bytes& result, const kv::KvStore& store) {
+  steps_.clear();
+  log_end_ = store.signal(wire::Signal::kMessages);
+  kv::Request request;
+  kv::Response response;
+  if (!request.ParseFromString(Bytes(payload)) || !is_about_collections(request)) return;
+  if (!response.ParseFromString(result) || response.values().empty()) {
+    return violation("a request gets no reply");
+  }
+  request_time_ = std::max(store.time(), request.client_time_ms());
+  for (const kv::Command& command : request.commands()) steps_.push_back(step_of(command));
+  for (int i = 0; i < response.values_size(); ++i) {
+    const kv::Value& reply = response.values(i);
+    if (!is_put_off(reply.error(), store)) check(steps_.at(static_cast<std::size_t>(i)), reply);
+  }
+  for (Step& step : steps_) step.exists_after = exists(step.command[1]);
+  answer_queries();
+}
+
+CollectionCheck::Step CollectionCheck::step_of(const kv::Command& command) const {
+  Step step{CommandWords(command.args().begin(), command.args().end()), command.args(0) == "EVAL"};
+  if (step.is_script) step.command = command_of_bulk_script(step.command);
+  if (const auto found = keys_.find(step.command[1]); found != keys_.end()) {
+    step.type_before = found->second.type;
+    step.had_deadline = found->second.deadline.has_value();
+  }
+  return step;
+}
+
+void CollectionCheck::check(Step& step, const kv::Value& reply) {
+  probe<"reply about a collection checked">();
+  const CommandWords& command = step.command;
+  const FlatReply told = flatten(reply);
+  const bool is_blind =
+      command[0] == "DEL" || command[0].ends_with("PUSH") || !members_named_by(command).empty();
+  const bool has_effect = exists(command[1]) && (!reply.has_integer() || reply.integer() > 0);
+  step.has_written = may_write(command[0]) && !reply.has_error() && (is_blind || has_effect);
+  const FlatReply expected = perform(command, told);
+  if (told == expected) return;
+  violation(abridged(command) + " returns " + (reply.has_error() ? reply.error() : abridged(told)) +
+            " and not " + abridged(expected));
+}
+
+FlatReply CollectionCheck::perform(const CommandWords& command, const FlatReply& told) {
+  const Bytes& name = command[0];
+  const Bytes& key = command[1];
+  if (name == "DEL" || name == "PEXPIRE" || name == "RENAME" || name == "COPY") {
+    return perform_on_key(command);
+  }
+  if (exists(key) && keys_.at(key).type != type_needed_by(name)) return {"WRONGTYPE"};
+  if (name.ends_with("LMOVE")) return move_element(key, command[2]);
+  FlatReply reply = keys_[key].perform(command, told);
+  if (keys_.at(key).entries.empty()) keys_.erase(key);
+  return reply;
+}
+
+FlatReply CollectionCheck::perform_on_key(const CommandWords& command) {
+  const Bytes& name = command[0];
+  const Bytes& key = command[1];
+  if (!exists(key)) return {name == "RENAME" ? "ERR" : "0"};
+  if (name == "PEXPIRE") keys_.at(key).deadline = request_time_ + std::stoul(command[2]);
+  if (name == "RENAME" || name == "COPY") keys_[command[2]] = keys_.at(key);
+  if (name == "RENAME" || name == "DEL") keys_.erase(key);
+  return {name == "RENAME" ? "OK" : "1"};
+}
+
+FlatReply CollectionCheck::move_element(const Bytes& from, const Bytes& to) {
+  if (!exists(from)) return {};
+  if (exists(to) && keys_.at(to).type != 'L') return {"WRONGTYPE"};
+  FlatReply element = perform({"LPOP", from, "1"});
+  perform({"RPUSH", to, element[0]});
+  return element;
+}
+
+std::shared_ptr<const CollectionCheck::Query> CollectionCheck::begin_query(CommandWords command) {
+  auto query = std::make_shared<Query>(Query{std::move(command)});
+  queries_.push_back(query);
+  answer_queries();
+  return query;
+}
+
+void CollectionCheck::answer_queries() {
+  std::erase_if(queries_, [](const auto& one) { return one.expired(); });
+  for (const auto& one : queries_) {
+    const std::shared_ptr<Query> query = one.lock();
+    query->replies.insert(perform(query->command));
+  }
+}
+
+}  // namespace steward::sim

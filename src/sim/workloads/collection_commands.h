@@ -1,0 +1,31 @@
+// Draws the commands that simulated users give on collections. All keys begin with '#'.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/checks/naive_rules.h"
+#include "sim/random.h"
+
+namespace steward::sim {
+
+// It gives one command with many members, so that small requests make deep trees. Its arguments are
+// the command's name, and the start, end and step of the members' numbers.
+inline constexpr const char* kBulkScript =
+    "local c=ARGV[1] local w={c,KEYS[1]} for i=ARGV[2]+0,ARGV[3]+0,ARGV[4]+0 do "
+    "if c=='ZADD' then w[#w+1]=i%7 end w[#w+1]=i..('x'):rep(i%16==0 and 400 or i%4*36) "
+    "if c=='HSET' then w[#w+1]=i end end return redis.pcall(unpack(w))";
+CommandWords command_of_bulk_script(const CommandWords& eval);
+
+CommandWords draw_collection_read(Random& random);
+CommandWords draw_collection_write(Random& random);
+
+// These put a job into one of the queues, and try to take one.
+std::vector<CommandWords> draw_enqueuing(Random& random, std::uint64_t job);
+CommandWords draw_blocking_pop(Random& random);
+
+// The first makes a list, and the second turns it into more garbage than one batch frees.
+std::vector<CommandWords> draw_burst_of_garbage(Random& random);
+std::vector<CommandWords> deletions_of_collections();
+
+}  // namespace steward::sim

@@ -1,0 +1,110 @@
+#include "sim/workloads/collection_users.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "service/kv/reply.h"
+#include "sim/workloads/collection_commands.h"
+
+namespace steward::sim {
+
+CollectionUsers::CollectionUsers(const Environment& environment, Random random, bool has_bursts)
+    : env_(environment),
+      random_(random),
+      owes_first_burst_(has_bursts),
+      check_([this](std::string what) { env_.checker.violation(std::move(what)); }) {
+  env_.checker.compare_with(check_);
+}
+
+// A single site has two consumers, so that they compete.
+void CollectionUsers::add(SiteClients& clients) {
+  const CollectionSite site{env_, clients, check_};
+  pause(writers_.emplace_back(Writer{site}));
+  for (int left = env_.config.sites.size() == 1 ? 2 : 1; left > 0; --left) {
+    consumers_.emplace_back(site, random_.fork(), taken_, [this] { return are_writers_quiet(); });
+  }
+}
+
+bool CollectionUsers::are_writers_quiet() const {
+  return std::ranges::none_of(writers_, &Writer::is_waiting);
+}
+
+bool CollectionUsers::are_done() const {
+  return are_writers_quiet() && std::ranges::all_of(consumers_, &QueueConsumer::is_idle);
+}
+
+// An update takes longer to simulate in a large cluster.
+void CollectionUsers::pause(Writer& writer) {
+  writer.is_waiting = false;
+  Duration longest = 300ms;
+  for (const SiteConfig& site : env_.config.sites) longest += 30ms * site.members();
+  longest *= std::ssize(env_.config.sites);
+  env_.events.after(random_.between(20ms, longest), [this, &writer] { act(writer); });
+}
+
+void CollectionUsers::act(Writer& writer) {
+  if (!writer.site.is_active()) {
+    const bool is_last = writer.has_begun && are_done() && std::exchange(owes_last_burst_, false);
+    return is_last ? burst(writer) : pause(writer);
+  }
+  writer.is_waiting = true;
+  if (!std::exchange(writer.has_begun, true)) return begin(writer);
+  if (random_.below(16) == 0 && std::exchange(owes_first_burst_, false)) {
+    owes_last_burst_ = true;
+    return burst(writer);
+  }
+  random_.below(8) == 0 ? query(writer) : update(writer);
+}
+
+void CollectionUsers::begin(Writer& writer) {
+  kv::ScriptOrder order;
+  order.mutable_allow()->set_all(true);
+  kv::Request request;
+  request.set_script_order(order.SerializeAsString());
+  writer.site.clients.submit(request.SerializeAsString(),
+                             [this, &writer](const Result<Bytes>& /*result*/) { pause(writer); });
+}
+
+// An update that only reads is answered with its last writers, which the checker compares.
+void CollectionUsers::update(Writer& writer) {
+  const bool writes = random_.below(3) != 0;
+  std::vector<CommandWords> commands;
+  if (writes && random_.below(5) == 0) commands = draw_enqueuing(random_, ++jobs_);
+  for (std::uint64_t left = 1 + random_.below(5); left > 0; --left) {
+    commands.push_back(writes && random_.below(5) != 0 ? draw_collection_write(random_)
+                                                       : draw_collection_read(random_));
+  }
+  using Form = CollectionSite::Form;
+  writer.site.send(commands, random_.below(3) == 0 ? Form::kTransaction : Form::kPipeline,
+                   [this, &writer](const auto& /*reply*/) { pause(writer); });
+}
+
+void CollectionUsers::query(Writer& writer) {
+  const auto asked = check_.begin_query(draw_collection_read(random_));
+  const auto answered = [this, &writer, asked](const std::optional<kv::Value>& reply) {
+    pause(writer);
+    // A query that was ordered can be put off like an update, and is then checked as one.
+    if (!reply || reply->error().starts_with("ERR too much work") ||
+        reply->error() == kv::kStillMoving)
+      return;
+    if (!asked->replies.contains(flatten(*reply))) {
+      check_.violation("no state since a query explains its reply to " + asked->command[0]);
+    }
+  };
+  writer.site.send({asked->command}, CollectionSite::Form::kQuery, answered);
+}
+
+void CollectionUsers::burst(Writer& writer) {
+  writer.is_waiting = true;
+  const std::vector<CommandWords> commands = draw_burst_of_garbage(random_);
+  const auto remove = [this, &writer, commands](const auto& /*reply*/) {
+    writer.site.send(
+        owes_last_burst_ ? std::vector<CommandWords>{commands[1]} : deletions_of_collections(),
+        CollectionSite::Form::kPipeline, [this, &writer](const auto& /*reply*/) { pause(writer); });
+  };
+  writer.site.send({commands[0]}, CollectionSite::Form::kPipeline, remove);
+}
+
+}  // namespace steward::sim
