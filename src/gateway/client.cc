@@ -230,6 +230,7 @@ void Client::wait_readable() {
         return self->shake_hands();
       case Phase::kServing:
         self->reading_ = true;
+        if (self->wait_ == Wait::kWake) return self->resume();
         if (self->wait_ != Wait::kInput) return;  // Its next turn reads.
         self->take_turn(kShortTurn);
         return self->common_.settle();
@@ -264,6 +265,16 @@ void Client::wait_blocked() {
   }
   wait_ = Wait::kInput;  // Its input stays in the socket, so tick() looks whether it has gone.
   waits_since_ = common_.now();
+}
+
+// A further SUBSCRIBE must not stay in the socket until earlier ones are confirmed.
+void Client::wait_held() {
+  note_holding();
+  if (!finished_ && !common_.stopping && connection_->wants_input() &&
+      common_.buffers.may_read(number_, true) > 0) {
+    wait_readable();
+  }
+  wait_ = Wait::kWake;
 }
 
 // An element that was popped for a client that has gone would be lost.
@@ -321,7 +332,10 @@ bool Client::read(Budget& budget) {
     const std::size_t room =
         std::min({budget.input, common_.buffers.may_read(number_, connection_->has_backlog()),
                   connection_->authenticated() ? common_.scratch.size() : kStrangerBytes});
-    if (room == 0 && (connection_->has_backlog() || connection_->pop().is_asleep())) break;
+    if (room == 0 &&
+        (connection_->has_backlog() || connection_->pop().is_asleep() || connection_->is_held())) {
+      break;
+    }
     if (room == 0) {
       wait_ = Wait::kRoom;
       common_.buffers.wait(number_);
@@ -363,7 +377,7 @@ void Client::work(Budget& budget) {
   if (connection_->has_backlog()) return resume();
   if (connection_->pop().is_asleep()) return wait_blocked();
   if (connection_->is_held()) {
-    wait_ = Wait::kWake;
+    wait_held();
   } else if (common_.stopping) {
     wait_ = Wait::kInput;  // which is not taken any more
   } else if (connection_->closing() || finished_) {

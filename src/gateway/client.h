@@ -121,6 +121,7 @@ class Client : public std::enable_shared_from_this<Client> {
   void wait_readable();
   void wait_writable();
   void wait_blocked();
+  void wait_held();
   bool has_left_pop();
   void take_turn(Budget budget);
   bool read(Budget& budget);

@@ -57,7 +57,7 @@ Connection::Connection(Shared& shared, std::string address, std::string local_ad
 Connection::~Connection() { shared_.sessions.erase(session_.id); }
 
 bool Connection::wants_input() const {
-  if (waiting_ || closing_ || is_broken() || is_held()) return false;
+  if (waiting_ || closing_ || is_broken() || is_held_) return false;
   // It reads on during a wait, because a full socket would hide that the client has gone.
   if (session_.is_blocked && (!pop_.is_asleep() || !session_.authenticated)) return false;
   return session_.authenticated ? backlog_.cost() < kMaxRequestCost : !has_backlog();
@@ -121,7 +121,7 @@ std::size_t Connection::held_input() const {
   return 2 * (backlog_.cost() + queued_cost_ + to_run_cost_ + round_cost_ +
               session_.watched.bytes()) +
          commands * kCommandOverhead + round_arguments_ * sizeof(Bytes) +
-         backlog_.unparsed_bytes() + subscriber_.batch_bytes() + session_.name.size() +
+         backlog_.unparsed_bytes() + subscriber_.pending_bytes() + session_.name.size() +
          session_.library_name.size() + session_.library_version.size() + pop_.held_bytes();
 }
 
@@ -277,7 +277,7 @@ bool Connection::must_wait(const kv::CommandSpec* local, const kv::Command& comm
     return is_held_;
   }
   round_closed_ = !slots_.empty();
-  is_held_ = !subscriber_.can_take(*verb, command);
+  is_held_ = !subscriber_.can_take();
   return round_closed_ || is_held_;
 }
 

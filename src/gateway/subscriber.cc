@@ -44,30 +44,26 @@ Subscriber::~Subscriber() {
 
 // --- commands
 
-bool Subscriber::can_take(const SubscriptionVerb& verb, const kv::Command& command) const {
-  if (batch_.empty()) return true;
-  if (verb.joins != batch_.front().verb.joins) return false;
-  const Topics& topics = verb.of_patterns ? patterns_ : channels_;
-  return std::none_of(command.args().begin() + 1, command.args().end(), [&](const Bytes& name) {
-    return topics.contains(name) && changing_.contains(topics.at(name));
-  });
+std::size_t Subscriber::Change::weight() const {
+  std::size_t bytes = sizeof(Change);
+  for (const Step& step : steps) bytes += weight_of_topic(step.name);
+  return bytes;
 }
 
 void Subscriber::take(const SubscriptionVerb& verb, const kv::Command& command,
                       std::optional<std::string> error) {
   shared_.subscribers.all.insert(this);
   if (!error) error = check_limits(verb, command);
-  Change& change = batch_.emplace_back(Change{verb, std::move(error)});
+  Change& change = pending_.emplace_back(Change{verb, std::move(error), command.args_size() == 1});
   if (!change.error) {
     for (int i = 1; i < command.args_size(); ++i) {
       verb.joins ? join(change, command.args(i)) : leave(change, command.args(i));
     }
     const Topics& topics = topics_of(verb);
-    while (command.args_size() == 1 && !topics.empty()) leave(change, topics.begin()->first);
+    while (change.leaves_all && !topics.empty()) leave(change, topics.begin()->first);
   }
-  batch_bytes_ += sizeof change;
-  for (const Step& step : change.steps) batch_bytes_ += weight_of_topic(step.name);
-  if (awaited_.empty()) finish_batch();
+  pending_bytes_ += change.weight();
+  answer_settled();
 }
 
 std::optional<std::string> Subscriber::check_limits(const SubscriptionVerb& verb,
@@ -88,62 +84,71 @@ std::optional<std::string> Subscriber::check_limits(const SubscriptionVerb& verb
 }
 
 void Subscriber::join(Change& change, const Bytes& name) {
-  Step& step = change.steps.emplace_back(Step{name});
-  if (topics_of(change.verb).contains(name)) return;
-  step.handle = shared_.fan_out->subscribe(change.verb.topic(name, session_.login), *this);
-  topics_of(change.verb)[name] = step.handle;
-  topic_bytes_ += weight_of_topic(name);
-  shared_.subscribers.topic_bytes += weight_of_topic(name);
-  changing_[step.handle] = batch_.size() - 1;
-  awaited_.insert(step.handle);
+  Handle& handle = topics_of(change.verb)[name];
+  if (handle == 0) {
+    handle = shared_.fan_out->subscribe(change.verb.topic(name, session_.login), *this);
+    subscriptions_.emplace(handle, Subscription{name, change.verb.of_patterns});
+    topic_bytes_ += weight_of_topic(name);
+    shared_.subscribers.topic_bytes += weight_of_topic(name);
+  }
+  ++subscriptions_.at(handle).joins;
+  change.steps.push_back({name, handle});
 }
 
 void Subscriber::leave(Change& change, Bytes name) {
   Step& step = change.steps.emplace_back(Step{std::move(name)});
   if (!topics_of(change.verb).contains(step.name)) return;
   step.handle = topics_of(change.verb).at(step.name);
-  erase_topic(change.verb, step.name);
-  changing_[step.handle] = batch_.size() - 1;
-  if (shared_.fan_out->unsubscribe(step.handle)) awaited_.insert(step.handle);
+  erase_topic(step.handle);
+  subscriptions_.at(step.handle).is_drained = !shared_.fan_out->unsubscribe(step.handle);
 }
 
-void Subscriber::erase_topic(const SubscriptionVerb& verb, const Bytes& name) {
-  topics_of(verb).erase(name);
-  topic_bytes_ -= weight_of_topic(name);
-  shared_.subscribers.topic_bytes -= weight_of_topic(name);
+// Later commands no longer refer to this subscription.
+void Subscriber::erase_topic(Handle handle) {
+  const Subscription& one = subscriptions_.at(handle);
+  Topics& topics = one.is_pattern ? patterns_ : channels_;
+  const auto found = topics.find(one.name);
+  if (found == topics.end() || found->second != handle) return;
+  topics.erase(found);
+  topic_bytes_ -= weight_of_topic(one.name);
+  shared_.subscribers.topic_bytes -= weight_of_topic(one.name);
+}
+
+void Subscriber::remove(Handle handle) {
+  erase_topic(handle);
+  subscriptions_.erase(handle);
+  shared_.fan_out->forget(handle);
+}
+
+Subscriber::Subscription* Subscriber::find(Handle handle) {
+  const auto found = subscriptions_.find(handle);
+  return found == subscriptions_.end() ? nullptr : &found->second;
 }
 
 // --- notices
 
-bool Subscriber::is_joining(Handle handle) const {
-  return changing_.contains(handle) && batch_.front().verb.joins;
-}
-
+// The first confirmation is of its beginning, and the second of its end.
 void Subscriber::on_confirmed(Handle handle) {
-  if (awaited_.erase(handle) > 0 && awaited_.empty()) finish_batch();
+  Subscription& one = subscriptions_.at(handle);
+  if (std::exchange(one.is_registered, true)) one.is_drained = true;
+  answer_settled();
 }
 
 void Subscriber::on_ended(Handle handle, const std::string& error) {
-  if (!is_joining(handle)) {
+  Subscription& one = subscriptions_.at(handle);
+  if (one.is_open) {
     shared_.subscribers.dropped.add("closed the connection of " + session_.address + ": " + error);
     return end(error);
   }
-  Change& change = batch_.at(changing_.at(handle));
-  if (!change.error) {
-    change.error = error;
-    if (error.starts_with("NOPERM ")) {
-      kv::Refusal refusal;
-      refusal.set_reason(kv::Refusal::CHANNEL);
-      refusal.set_object(std::ranges::find(change.steps, handle, &Step::handle)->name);
-      shared_.acl_log.add(refusal, user_name(session_.login), session_, false);
-    }
-  }
-  on_confirmed(handle);
+  one.error = error;
+  erase_topic(handle);
+  answer_settled();
 }
 
 void Subscriber::on_message(Handle handle, const std::shared_ptr<const Push>& push) {
   if (queued_bytes() + push->weight() > kMaxQueuedBytes) return drop_as_slow();
-  if (!early_.empty() || is_joining(handle)) {
+  if (!early_.empty() || (awaits_cluster() && !subscriptions_.at(handle).is_open)) {
+    ++subscriptions_.at(handle).early_messages;
     early_handles_.push_back(handle);
     return early_.add_message(push);
   }
@@ -151,61 +156,104 @@ void Subscriber::on_message(Handle handle, const std::shared_ptr<const Push>& pu
   outbox_.add_message(push);
 }
 
-void Subscriber::finish_batch() {
-  Bytes replies;
-  std::set<Handle> undone;
-  for (const Change& change : std::exchange(batch_, {})) {
-    if (change.error) {
-      undo(change, undone);
-      replies += error_line(*change.error);
-    } else {
-      confirm(change, replies);
-    }
+// --- replies
+
+void Subscriber::answer_settled() {
+  while (!pending_.empty() && settle(pending_.front())) {
+    Change& change = pending_.front();
+    outbox_.add_replies(change.verb.joins ? answer_join(change) : answer_leave(change));
+    pending_bytes_ -= change.weight();
+    pending_.pop_front();
+    release_early();
+    session_.wake();
   }
-  changing_.clear();
-  batch_bytes_ = 0;
-  outbox_.add_replies(std::move(replies));
-  for (const Handle handle : std::exchange(early_handles_, {})) {
-    auto push = early_.take_first();
-    if (!undone.contains(handle)) outbox_.add_message(std::move(push));
-  }
-  session_.wake();
 }
 
-void Subscriber::confirm(const Change& change, Bytes& out) {
+// Returns whether the cluster has decided all of its steps.
+bool Subscriber::settle(Change& change) {
+  for (; change.settled_steps < change.steps.size(); ++change.settled_steps) {
+    const Subscription* one = find(change.steps[change.settled_steps].handle);
+    if (one == nullptr || one->error) continue;
+    if (!(change.verb.joins ? one->is_registered : one->is_drained)) return false;
+  }
+  return true;
+}
+
+// One refused topic fails the whole command, as in Redis.
+void Subscriber::note_refusal(Change& change) {
+  const auto refused = std::ranges::find_if(change.steps, [this](const Step& step) {
+    return subscriptions_.at(step.handle).error.has_value();
+  });
+  if (refused == change.steps.end()) return;
+  change.error = subscriptions_.at(refused->handle).error;
+  if (!change.error->starts_with("NOPERM ")) return;
+  kv::Refusal refusal;
+  refusal.set_reason(kv::Refusal::CHANNEL);
+  refusal.set_object(refused->name);
+  shared_.acl_log.add(refusal, user_name(session_.login), session_, false);
+}
+
+Bytes Subscriber::answer_join(Change& change) {
+  note_refusal(change);
   std::size_t& count = change.verb.of_patterns ? session_.patterns : session_.channels;
-  if (change.steps.empty()) write_confirmation(change.verb, nullptr, session_, out);
+  Bytes out = change.error ? error_line(*change.error) : Bytes();
   for (const Step& step : change.steps) {
-    if (step.handle != 0 && change.verb.joins) {
-      ++count;
-    } else if (step.handle != 0) {
+    Subscription& one = subscriptions_.at(step.handle);
+    --one.joins;
+    if (!change.error) {
+      if (!std::exchange(one.is_open, true)) ++count;
+      write_confirmation(change.verb, &step.name, session_, out);
+    } else if (!one.is_open && one.joins == 0) {
+      remove(step.handle);
+    }
+  }
+  return out;
+}
+
+Bytes Subscriber::answer_leave(const Change& change) {
+  if (change.error) return error_line(*change.error);
+  std::size_t& count = change.verb.of_patterns ? session_.patterns : session_.channels;
+  Bytes out;
+  for (const Step& step : change.steps) {
+    if (const Subscription* one = find(step.handle)) {
+      // If changes need several registrations, a later subscription can overtake this step. For the
+      // client it then begins only after these messages, so that they keep their order.
+      while (one->early_messages > 0) pop_early();
+      remove(step.handle);
       --count;
-      shared_.fan_out->forget(step.handle);
+    } else if (change.leaves_all) {
+      continue;
     }
     write_confirmation(change.verb, &step.name, session_, out);
   }
+  if (out.empty()) write_confirmation(change.verb, nullptr, session_, out);
+  return out;
 }
 
-void Subscriber::undo(const Change& change, std::set<Handle>& undone) {
-  for (const Step& step : change.steps) {
-    if (step.handle == 0) continue;
-    erase_topic(change.verb, step.name);
-    shared_.fan_out->forget(step.handle);
-    undone.insert(step.handle);
+void Subscriber::release_early() {
+  while (!early_.empty()) {
+    const Subscription* one = find(early_handles_.front());
+    if (one != nullptr && !one->is_open) return;
+    pop_early();
   }
+}
+
+// The message is dropped unless its subscription is open.
+void Subscriber::pop_early() {
+  Subscription* one = find(early_handles_.front());
+  early_handles_.pop_front();
+  auto push = early_.take_first();
+  if (one == nullptr) return;
+  --one->early_messages;
+  if (one->is_open) outbox_.add_message(std::move(push));
 }
 
 // --- ends
 
 void Subscriber::leave_all() {
-  for (Topics* topics : {&channels_, &patterns_}) {
-    for (const auto& [name, handle] : std::exchange(*topics, {})) shared_.fan_out->forget(handle);
-  }
-  for (const auto& [handle, place] : std::exchange(changing_, {})) shared_.fan_out->forget(handle);
-  shared_.subscribers.topic_bytes -= std::exchange(topic_bytes_, 0);
-  session_.channels = session_.patterns = batch_bytes_ = 0;
-  batch_.clear();
-  awaited_.clear();
+  while (!subscriptions_.empty()) remove(subscriptions_.begin()->first);
+  session_.channels = session_.patterns = pending_bytes_ = 0;
+  pending_.clear();
   early_.clear();
   early_handles_.clear();
 }

@@ -1,14 +1,15 @@
-// The subscriptions of one connection. Adjacent commands of a pipeline form a batch, which shares a
-// registration and is answered when the cluster has confirmed all of it. Not thread-safe. Both
-// references outlive it.
+// The subscriptions of one connection. A command goes to the cluster at once, even if earlier ones
+// are unanswered, because a client may rely on it without reading its reply. Replies keep the order
+// of the commands, and a message lies between the two confirmations of its subscription.
+// Not thread-safe. Both references outlive it.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,18 +40,18 @@ class Subscriber {
   // These count names, with 64 bytes more for each. One connection gets a part of the key's quota.
   static constexpr std::size_t kMaxTopicBytes = 1 << 20;
   static constexpr std::size_t kMaxTopicBytesOfAll = 64 << 20;
+  static constexpr std::size_t kMaxPendingBytes = 2 << 20;  // of unanswered commands
 
   Subscriber(Shared& shared, Session& session) : shared_(shared), session_(session) {}
   ~Subscriber();
   Subscriber(const Subscriber&) = delete;
   Subscriber& operator=(const Subscriber&) = delete;
 
-  // A command cannot join the batch if its effect depends on the batch's outcome.
-  bool can_take(const SubscriptionVerb& verb, const kv::Command& command) const;
+  bool can_take() const { return pending_bytes_ < kMaxPendingBytes; }
   // With an error, the command only gets that as its reply.
   void take(const SubscriptionVerb& verb, const kv::Command& command,
             std::optional<std::string> error);
-  bool awaits_cluster() const { return !batch_.empty(); }
+  bool awaits_cluster() const { return !pending_.empty(); }
   bool owes_replies() const { return awaits_cluster() || outbox_.has_due(); }
   bool is_active() const { return awaits_cluster() || session_.subscriptions() > 0; }
 
@@ -64,7 +65,7 @@ class Subscriber {
   Outbox& outbox() { return outbox_; }
   const Outbox& outbox() const { return outbox_; }
   std::size_t queued_bytes() const { return outbox_.weight() + early_.weight(); }
-  std::size_t batch_bytes() const { return batch_bytes_; }
+  std::size_t pending_bytes() const { return pending_bytes_; }
 
   // FanOut calls these.
   void on_confirmed(Handle handle);
@@ -73,14 +74,29 @@ class Subscriber {
 
  private:
   using Topics = std::map<Bytes, Handle>;
+  // A topic that is left and joined again gets a new one, which begins where the old one ends.
+  struct Subscription {
+    Bytes name;
+    bool is_pattern = false;
+    bool is_registered = false;
+    bool is_open = false;  // The client has been told of it.
+    bool is_drained = false;
+    std::optional<std::string> error = {};  // why it has ended before it was open
+    std::size_t joins = 0;                  // unanswered steps that ask for it
+    std::size_t early_messages = 0;
+  };
   struct Step {
     Bytes name;
-    Handle handle = 0;  // It is 0 if the step changes nothing.
+    Handle handle = 0;  // A step that leaves may have none, or one that is gone.
   };
   struct Change {
+    std::size_t weight() const;
+
     SubscriptionVerb verb;
     std::optional<std::string> error;
+    bool leaves_all = false;
     std::vector<Step> steps = {};
+    std::size_t settled_steps = 0;
   };
 
   Topics& topics_of(const SubscriptionVerb& verb) {
@@ -89,27 +105,31 @@ class Subscriber {
   std::optional<std::string> check_limits(const SubscriptionVerb& verb, const kv::Command& command);
   void join(Change& change, const Bytes& name);
   void leave(Change& change, Bytes name);
-  void erase_topic(const SubscriptionVerb& verb, const Bytes& name);
-  bool is_joining(Handle handle) const;
-  void finish_batch();
-  void confirm(const Change& change, Bytes& out);
-  void undo(const Change& change, std::set<Handle>& undone);
+  void erase_topic(Handle handle);
+  void remove(Handle handle);
+  Subscription* find(Handle handle);
+  void answer_settled();
+  bool settle(Change& change);
+  void note_refusal(Change& change);
+  Bytes answer_join(Change& change);
+  Bytes answer_leave(const Change& change);
+  void release_early();
+  void pop_early();
   void leave_all();
 
   Shared& shared_;
   Session& session_;
-  Topics channels_;  // These two include the batch, whereas the session's counts do not.
+  Topics channels_;  // These two include the pending changes, whereas the session's counts do not.
   Topics patterns_;
   std::size_t topic_bytes_ = 0;
+  std::map<Handle, Subscription> subscriptions_;
 
-  std::vector<Change> batch_;
-  std::size_t batch_bytes_ = 0;
-  std::map<Handle, std::size_t> changing_;  // with their places in the batch
-  std::set<Handle> awaited_;
+  std::list<Change> pending_;
+  std::size_t pending_bytes_ = 0;
 
   Outbox outbox_{shared_.subscribers.queued_bytes};
-  Outbox early_{shared_.subscribers.queued_bytes};  // These messages wait for the batch's replies.
-  std::vector<Handle> early_handles_;
+  Outbox early_{shared_.subscribers.queued_bytes};  // The first of these waits for a confirmation.
+  std::list<Handle> early_handles_;
   bool has_ended_ = false;
 };
 

@@ -67,11 +67,11 @@ class LocalBackend final : public connect::Backend {
   explicit LocalBackend(boost::asio::io_context& context) : context_(context) {}
 
   void submit(Bytes payload, bool /*packed*/, Callback done) override {
-    answer({++sequence_, store_.apply(payload)}, std::move(done));
+    answer_through(updates_, {++sequence_, store_.apply(payload)}, std::move(done));
     signal();
   }
   void query(Bytes payload, bool /*packed*/, Sequence /*min_sequence*/, Callback done) override {
-    answer({sequence_, store_.query(payload)}, std::move(done));
+    answer_through(queries_, {sequence_, store_.query(payload)}, std::move(done));
   }
   void await_signal(wire::SignalWait wait, Callback done) override {
     waits_.emplace_back(wait, std::move(done));
@@ -98,7 +98,27 @@ class LocalBackend final : public connect::Backend {
     }
   }
 
+  // Requests are still executed at once. Their answers wait until a later call lets them pass.
+  void withhold_answers(bool to_updates, bool to_queries) {
+    updates_.is_shut = to_updates;
+    queries_.is_shut = to_queries;
+    for (Gate* gate : {&updates_, &queries_}) {
+      for (auto& [held, done] : std::exchange(gate->held, {})) {
+        answer_through(*gate, std::move(held), std::move(done));
+      }
+    }
+  }
+
  private:
+  struct Gate {
+    bool is_shut = false;
+    std::vector<std::pair<connect::Answer, Callback>> held;
+  };
+
+  void answer_through(Gate& gate, connect::Answer result, Callback done) {
+    if (!gate.is_shut) return answer(std::move(result), std::move(done));
+    gate.held.emplace_back(std::move(result), std::move(done));
+  }
   void answer(connect::Answer answer, Callback done) {
     boost::asio::post(context_, [answer = std::move(answer), done = std::move(done)]() mutable {
       done(std::move(answer));
@@ -110,6 +130,8 @@ class LocalBackend final : public connect::Backend {
   Sequence sequence_ = 0;
   std::vector<std::pair<wire::SignalWait, Callback>> waits_;
   bool withholds_rules_ = false;
+  Gate updates_;
+  Gate queries_;
 };
 
 }  // namespace steward::test

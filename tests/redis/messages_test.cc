@@ -2,6 +2,7 @@
 
 #include <list>
 #include <random>
+#include <set>
 
 #include "common/wall_clock.h"
 #include "differential_pair.h"
@@ -10,8 +11,56 @@
 namespace steward::test {
 namespace {
 
+// What a subscriber has received. Each message must lie between the confirmations of its topic.
+struct Heard {
+  explicit Heard(const Bytes& replies) {
+    std::istringstream stream(replies);
+    const auto next = [&stream] {
+      for (std::string word; stream >> word;) {
+        if (word[0] != '*' && word[0] != '$') return word;
+      }
+      return std::string();
+    };
+    std::set<std::pair<bool, std::string>> topics;
+    for (std::string kind = next(); !kind.empty(); kind = next()) {
+      const std::pair topic(kind[0] == 'p', next());
+      if (kind == "pmessage") next();
+      if (kind.ends_with("message")) {
+        messages.push_back(next());
+        EXPECT_TRUE(topics.contains(topic)) << "message " << messages.back();
+        continue;
+      }
+      confirmations.insert(confirmations.end(), {kind, topic.second, next()});
+      topics.insert(topic);
+      if (kind.ends_with("unsubscribe")) topics.erase(topic);
+    }
+  }
+
+  Words confirmations;
+  Words messages;
+};
+
 class Messages : public TwinTest {
  protected:
+  void withhold_answers(bool to_updates, bool to_queries) {
+    on_gateway_thread([&] { backend_.withhold_answers(to_updates, to_queries); });
+  }
+  // It bypasses the gateway, and returns the number of receivers.
+  std::size_t publish_directly(const std::string& channel, const std::string& value) {
+    Bytes reply;
+    on_gateway_thread([&] {
+      reply = LocalConnection(backend_.store()).exchange(encode({"publish", channel, value}));
+    });
+    return std::stoul(reply.substr(1));
+  }
+  bool publish_until(std::size_t receivers, const std::string& channel, const std::string& value) {
+    for (int attempt = 0; attempt < 1000; ++attempt) {
+      if (publish_directly(channel, value) == receivers) return true;
+      std::this_thread::sleep_for(5ms);
+    }
+    return false;
+  }
+
   // One subscriber reads nothing while another keeps up.
   void expect_slow_one_dropped(int messages) {
     RawClient slow = client();
@@ -80,6 +129,91 @@ TEST_F(Messages, RandomPipelinesAreAnsweredAsByRedis) {
     other.expect_same("PUBLISH a 1\nPUBLISH b 2\nPUBLISH c 3");
     one.expect_same_messages(lines);
   }
+}
+
+TEST_F(Messages, ASubscriptionDoesNotWaitForEarlierConfirmations) {
+  Twin one = twin();
+  const Bytes before = one.ours.say("SUBSCRIBE a");
+  withhold_answers(false, true);  // No UNSUBSCRIBE can be confirmed before this message is read.
+  EXPECT_EQ(publish_directly("a", "1"), 1U);
+  const Bytes first = "UNSUBSCRIBE a\nSUBSCRIBE b\n";
+  const Bytes second = "UNSUBSCRIBE b\nSUBSCRIBE a\nUNSUBSCRIBE a\nSUBSCRIBE a\nSUBSCRIBE a c\n";
+  one.ours.send(first);
+  ASSERT_TRUE(publish_until(1, "b", "2"));
+  one.ours.send(second);
+  ASSERT_TRUE(publish_until(1, "c", "3"));
+  EXPECT_EQ(publish_directly("a", "4"), 1U);
+  EXPECT_EQ(publish_directly("b", "5"), 0U);
+  withhold_answers(false, false);
+  const Heard heard(before + one.ours.say("UNSUBSCRIBE a c"));
+  EXPECT_EQ(heard.messages, (Words{"1", "2", "3", "4"}));
+  EXPECT_EQ(
+      heard.confirmations,
+      Heard(one.redis.say("SUBSCRIBE a\n" + first + second + "UNSUBSCRIBE a c")).confirmations);
+}
+
+TEST_F(Messages, RandomAlternationsGetExactlyTheMessagesThatCountedThem) {
+  const Words verbs = {"SUBSCRIBE", "UNSUBSCRIBE", "PSUBSCRIBE", "PUNSUBSCRIBE"};
+  const Words names = {"a", "b", "c"};
+  const Bytes last = "UNSUBSCRIBE a b c\nPUNSUBSCRIBE a b c";
+  for (unsigned seed = 1; seed <= 10 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    Twin one = twin();
+    one.expect_same("SUBSCRIBE a\nUNSUBSCRIBE a");
+    Bytes sent;
+    Words counted;
+    for (int step = 0; step < 150; ++step) {
+      Words command = {verbs[random() % 4], names[random() % 3]};
+      if (random() % 3 == 0) command.push_back(names[random() % 3]);
+      one.ours.send(encode(command));
+      sent += encode(command);
+      if (const auto gates = random() % 12; gates < 4) withhold_answers(gates < 2, gates % 2 == 0);
+      const std::string value = std::to_string(step);
+      counted.insert(counted.end(), publish_directly(names[random() % 3], value), value);
+    }
+    withhold_answers(false, false);
+    const Heard heard(one.ours.say(last));
+    EXPECT_EQ(heard.messages, counted);
+    EXPECT_EQ(heard.confirmations, Heard(one.redis.say(sent + last)).confirmations);
+  }
+}
+
+TEST_F(Messages, CommandsBehindOneThatTheServersRefuseAreAnsweredAsByRedis) {
+  on_gateway_thread([this] { backend_.withhold_rules(true); });
+  set_user_in_both("default", "resetchannels &a");
+  Twin one = twin();
+  for (const std::string behind : {"SUBSCRIBE a", "SUBSCRIBE b", "UNSUBSCRIBE", "UNSUBSCRIBE a b",
+                                   "UNSUBSCRIBE a\nSUBSCRIBE a\nSUBSCRIBE a a b"}) {
+    one.expect_same("SUBSCRIBE a b\n" + behind);
+    twin().expect_same("PUBLISH a 1");
+    one.expect_same_messages(behind);
+    one.expect_same("UNSUBSCRIBE");
+  }
+}
+
+TEST_F(Messages, ASubscriptionThatOvertakesALargeUnsubscribeBeginsAfterIt) {
+  Words many = {"subscribe", "first"};
+  for (int i = 0; i < 1100; ++i) many.push_back(std::to_string(i));
+  RawClient one = client();
+  const Bytes before = one.say(encode(many));
+  withhold_answers(true, false);
+  one.send("UNSUBSCRIBE\nSUBSCRIBE first\n");
+  ASSERT_TRUE(publish_until(0, "0", "old"));
+  EXPECT_EQ(publish_directly("first", "early"), 1U);
+  EXPECT_EQ(publish_directly("1099", "1"), 1U);
+  EXPECT_EQ(publish_directly("first", "2"), 1U);
+  withhold_answers(false, false);
+  Heard heard(before + one.say("UNSUBSCRIBE"));
+  std::erase(heard.messages, "old");
+  EXPECT_EQ(heard.messages, (Words{"1", "2"}));
+}
+
+TEST_F(Messages, AlternationsBeyondTheLimitWaitAndAreAnswered) {
+  Bytes lines;
+  for (int i = 0; i < 8000; ++i) lines += "SUBSCRIBE a\nUNSUBSCRIBE\n";
+  Twin one = twin();
+  EXPECT_TRUE(one.ours.say(lines) == one.redis.say(lines));
 }
 
 TEST_F(Messages, EveryWriteNotifiesAsInRedis) {

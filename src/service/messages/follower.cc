@@ -83,10 +83,10 @@ bool Follower::unsubscribe(Handle handle) {
   return true;
 }
 
+// A member that is still joining gets kSubscribed first, because servers may count it already.
 bool Follower::drain(Handle handle) {
   if (!by_handle_.contains(handle)) return false;
   Group& group = groups_.at(by_handle_.at(handle));
-  if (!group.members.at(handle)) return unsubscribe(handle);
   group.draining.insert(handle);
   changed_.insert(by_handle_.at(handle));
   return true;
