@@ -277,7 +277,7 @@ bool Connection::must_wait(const kv::CommandSpec* local, const kv::Command& comm
     return is_held_;
   }
   round_closed_ = !slots_.empty();
-  is_held_ = !subscriber_.can_take();
+  is_held_ = !subscriber_.can_take(*verb, command);
   return round_closed_ || is_held_;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "gateway/fan_out.h"
+#include "service/messages/topic_index.h"
 #include "service/messages/topic_limits.h"
 
 namespace steward::gateway {
@@ -50,6 +51,15 @@ std::size_t Subscriber::Change::weight() const {
   return bytes;
 }
 
+// The quota for wildcards is small, and a pattern keeps its share until its end is confirmed.
+bool Subscriber::can_take(const SubscriptionVerb& verb, const kv::Command& command) const {
+  if (pending_bytes_ >= kMaxPendingBytes) return false;
+  if (!verb.joins || pending_pattern_leaves_ == 0) return true;
+  return std::all_of(command.args().begin() + 1, command.args().end(), [&](const Bytes& name) {
+    return kv::wild_part(verb.topic(name, {})).empty();
+  });
+}
+
 void Subscriber::take(const SubscriptionVerb& verb, const kv::Command& command,
                       std::optional<std::string> error) {
   shared_.subscribers.all.insert(this);
@@ -63,6 +73,7 @@ void Subscriber::take(const SubscriptionVerb& verb, const kv::Command& command,
     while (change.leaves_all && !topics.empty()) leave(change, topics.begin()->first);
   }
   pending_bytes_ += change.weight();
+  if (verb.of_patterns && !verb.joins) ++pending_pattern_leaves_;
   answer_settled();
 }
 
@@ -163,6 +174,7 @@ void Subscriber::answer_settled() {
     Change& change = pending_.front();
     outbox_.add_replies(change.verb.joins ? answer_join(change) : answer_leave(change));
     pending_bytes_ -= change.weight();
+    if (change.verb.of_patterns && !change.verb.joins) --pending_pattern_leaves_;
     pending_.pop_front();
     release_early();
     session_.wake();
@@ -252,7 +264,7 @@ void Subscriber::pop_early() {
 
 void Subscriber::leave_all() {
   while (!subscriptions_.empty()) remove(subscriptions_.begin()->first);
-  session_.channels = session_.patterns = pending_bytes_ = 0;
+  session_.channels = session_.patterns = pending_bytes_ = pending_pattern_leaves_ = 0;
   pending_.clear();
   early_.clear();
   early_handles_.clear();

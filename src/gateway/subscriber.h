@@ -47,7 +47,7 @@ class Subscriber {
   Subscriber(const Subscriber&) = delete;
   Subscriber& operator=(const Subscriber&) = delete;
 
-  bool can_take() const { return pending_bytes_ < kMaxPendingBytes; }
+  bool can_take(const SubscriptionVerb& verb, const kv::Command& command) const;
   // With an error, the command only gets that as its reply.
   void take(const SubscriptionVerb& verb, const kv::Command& command,
             std::optional<std::string> error);
@@ -126,6 +126,7 @@ class Subscriber {
 
   std::list<Change> pending_;
   std::size_t pending_bytes_ = 0;
+  std::size_t pending_pattern_leaves_ = 0;
 
   Outbox outbox_{shared_.subscribers.queued_bytes};
   Outbox early_{shared_.subscribers.queued_bytes};  // The first of these waits for a confirmation.

@@ -131,6 +131,13 @@ TEST_F(Messages, RandomPipelinesAreAnsweredAsByRedis) {
   }
 }
 
+TEST_F(Messages, APatternThatIsLeftAndJoinedInAPipelineCountsOnceForTheQuota) {
+  Twin one = twin();
+  for (int i = 0; i < 60; ++i)
+    one.ours.send("PSUBSCRIBE a*" + Bytes(100, 'b') + "\nPUNSUBSCRIBE\n");
+  EXPECT_EQ(one.ours.say("PING").find("-ERR"), Bytes::npos);
+}
+
 TEST_F(Messages, ASubscriptionDoesNotWaitForEarlierConfirmations) {
   Twin one = twin();
   const Bytes before = one.ours.say("SUBSCRIBE a");
