@@ -17,6 +17,7 @@
 #include "service/access/rule_table.h"
 #include "service/audit/provenance.h"
 #include "service/kv/command_table.h"
+#include "service/kv/request_runner.h"
 #include "service/kv/request_timing.h"
 #include "service/kv/sender_clock.h"
 
@@ -69,6 +70,7 @@ crypto::Unlock unlock_with(const std::string& file) {
 class Client::Impl {
  public:
   Status start(connect::ClusterBackendOptions options) {
+    deadline_ = options.deadline;
     auto backend = connect::ClusterBackend::open(context_, std::move(options));
     if (!backend) return backend.error();
     backend_ = std::move(*backend);
@@ -146,6 +148,7 @@ class Client::Impl {
     kv::RequestTiming timing;
     boost::asio::steady_timer timer;
     Done<CommandReply> done;
+    std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
     bool is_tracked = false;  // The request is within an audit::Request.
   };
 
@@ -179,6 +182,15 @@ class Client::Impl {
     if (response.stop() == kv::STOP_NEEDS_TRACKING && !std::exchange(pending->is_tracked, true)) {
       return send(pending);
     }
+    // Other requests of this client's key have spent the budget of that batch. The next has its
+    // own.
+    // A script could return the same text itself.
+    const bool is_script = kv::find_command(pending->request.commands(0).args(0))->runs_script();
+    if (!is_script && response.values_size() == 1 &&
+        response.values(0).error() == kv::kTooMuchWork &&
+        std::chrono::steady_clock::now() - pending->begun < deadline_) {
+      return send(pending);
+    }
     if (response.stop() != kv::STOP_AWAITS_TIME) return pending->done(decode_reply(response));
     pending->timing.note(response);
     if (!pending->timing.has_given_up()) return attempt(pending);
@@ -188,6 +200,7 @@ class Client::Impl {
   boost::asio::io_context context_{1};
   std::unique_ptr<connect::ClusterBackend> backend_;
   Sequence seen_ = 0;
+  Duration deadline_{};
   std::shared_ptr<gateway::Packer> packer_;
   audit::Provenance provenance_;
   std::unique_ptr<Watches> watches_;
