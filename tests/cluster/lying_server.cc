@@ -35,6 +35,9 @@ void falsify(kv::Value& value) {
     case kv::Value::kMap:
     case kv::Value::kSet:
     case kv::Value::kVerbatim:
+    case kv::Value::kReal:
+    case kv::Value::kNullArray:
+    case kv::Value::kPairs:
     case kv::Value::KIND_NOT_SET:
       value.set_bulk("a lie");
       break;

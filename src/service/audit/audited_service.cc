@@ -160,13 +160,14 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   std::vector<Node> read = trace.read();
   const Bytes& payload = accepted ? accepted->payload : request.service();
   const Bytes& result = accepted ? accepted->result : response.service();
+  const bool read_any_update = !read.empty() && read.back() == LastWriters::kAnyUpdate;
   add_unnamed_reads(request, touched, read);
   if (rules_.has(Feature::kExposure)) {
     name_reads(told_of, *account_, response);
     response.set_adoptions(account_->adoptions());
   }
   const Node node = account_->add(author, request, read, touched.makes_or_deletes);
-  history_->add({node, short_digest(result), payload, context()});
+  history_->add({node, short_digest(result), payload, context(), read_any_update});
   live_.note(touched, node, *account_);
   if (!messages.empty()) store_.set_source(messages, {node}, *account_);
   *response.mutable_written() = account_->dependency(node);

@@ -179,7 +179,7 @@ std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
 void LastWriters::add_member_writers(const std::vector<RecordId>& records,
                                      const MemberUses& members, const Account& account,
                                      std::vector<Node>& found, std::size_t most) const {
-  const std::size_t end = found.size() + most;
+  std::set<Node> of_members;
   std::set<BytesView> done;
   for (const RecordId& record : records) {
     if (!may_have_members(account) || record.name.empty() || done.contains(record.name)) continue;
@@ -187,12 +187,13 @@ void LastWriters::add_member_writers(const std::vector<RecordId>& records,
     if (!encoded) continue;
     done.insert(record.name);
     const MemberUse* use = use_of(record, members);
-    if (found.size() >= end && (use == nullptr || use->reads_whole)) {
+    if (std::max(of_members.size(), done.size()) > most && (use == nullptr || use->reads_whole)) {
       found.push_back(kAnyUpdate);
       break;
     }
-    MemberWriters(*encoded).add_writers(use, found);
+    MemberWriters(*encoded).add_writers(use, of_members);
   }
+  found.insert(found.end(), of_members.begin(), of_members.end());
   std::sort(found.begin(), found.end());
   found.erase(std::unique(found.begin(), found.end()), found.end());
 }

@@ -37,21 +37,21 @@ Bytes MemberWriters::encode() const {
   return encoded;
 }
 
-void MemberWriters::add_writers(const MemberUse* use, std::vector<Update>& found) const {
+void MemberWriters::add_writers(const MemberUse* use, std::set<Update>& found) const {
   if (use == nullptr || use->reads_whole) {
-    for (const auto& [number, group] : groups_) found.push_back(group.writer);
+    for (const auto& [number, group] : groups_) found.insert(group.writer);
     return;
   }
   for (const Bytes& member : use->reads) {
     const auto group = groups_.find(group_of_member(member));
     if (group == groups_.end() || group->second.only_member.value_or(member) != member) continue;
-    found.push_back(group->second.writer);
+    found.insert(group->second.writer);
   }
   // The new writer of a group stands for the writers of its other members.
   for (const Bytes& member : use->writes) {
     const auto group = groups_.find(group_of_member(member));
     if (group == groups_.end() || group->second.only_member == member) continue;
-    found.push_back(group->second.writer);
+    found.insert(group->second.writer);
   }
 }
 

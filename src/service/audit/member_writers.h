@@ -6,7 +6,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <vector>
 
 #include "accountability/graph.h"
 #include "service/audit/touched.h"
@@ -21,7 +20,7 @@ class MemberWriters {
   Bytes encode() const;
 
   // Adds the writers on which this use depends. Null is a use of the whole record.
-  void add_writers(const MemberUse* use, std::vector<Update>& found) const;
+  void add_writers(const MemberUse* use, std::set<Update>& found) const;
   // `update` has to depend on the writers that add_writers() gives for writing these members.
   void note(const std::set<Bytes>& members, Update update);
 

@@ -82,6 +82,18 @@ TEST_F(MembersInTheGraph, AnOverwrittenUpdateDecidesNoRandomChoice) {
   EXPECT_EQ(run(bob_, {"SISMEMBER", "s", popped}), "0");
 }
 
+TEST_F(MembersInTheGraph, AWriterOfManyMembersCountsOnce) {
+  run_bad({"SET", "unrelated", "1"});
+  std::vector<Bytes> exists = {"EXISTS"};
+  std::vector<Bytes> add = {"SADD"};
+  for (int i = 0; i < 1000; ++i) add.push_back(std::to_string(i));
+  for (int key = 0; key < 12; ++key) {
+    add[1] = exists.emplace_back(std::to_string(key));
+    run(ann_, add);
+  }
+  EXPECT_FALSE(taints(exists));
+}
+
 TEST_F(MembersInTheGraph, TooManyWritersCountAsAllEarlierUpdates) {
   std::vector<Bytes> exists = {"EXISTS"};
   for (int key = 0; key < 30; ++key) {

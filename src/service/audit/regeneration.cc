@@ -12,6 +12,7 @@ namespace {
 constexpr std::size_t kHeaderBytes = 16;
 constexpr std::size_t kContextBytes = 12;
 constexpr std::uint64_t kHasContext = std::uint64_t{1} << 63;  // in the number of the update
+constexpr std::uint64_t kReadAnyUpdate = kHasContext >> 1;     // likewise
 // Expired keys leave a replayed state at least as fast as updates without scripts can add them.
 // From Feature::kPromptRemoval on, earned_removals() covers scripts too.
 constexpr std::size_t kRemovedForEachUpdate = 16;
@@ -54,7 +55,8 @@ Bytes Executed::apply_to(State& state, const Account& account,
                          account);
   }
   const bool amends = amendments != nullptr && account.rules().has(Feature::kExposure);
-  ExecutionTrace trace(state, payload, account, amends ? kMostAmendedOfMembers : 0);
+  const std::size_t most = read_any_update ? LastWriters::kMostOfMembers : kMostAmendedOfMembers;
+  ExecutionTrace trace(state, payload, account, amends ? most : 0);
   auto* exact = dynamic_cast<NamesRecords*>(state.service.get());
   Bytes now = exact == nullptr ? state.service->apply(payload)
                                : exact->replay(payload, context ? context->rules : Rules::oldest());
@@ -72,7 +74,7 @@ Bytes Executed::apply_to(State& state, const Account& account,
 Bytes Executed::encode() const {
   Bytes record;
   record.reserve(kHeaderBytes + kContextBytes + payload.size());
-  append_u64(record, context ? update | kHasContext : update);
+  append_u64(record, update | (context ? kHasContext : 0) | (read_any_update ? kReadAnyUpdate : 0));
   append_u64(record, result);
   if (context) {
     append_u32(record, context->rules.number());
@@ -85,7 +87,9 @@ Bytes Executed::encode() const {
 std::optional<Executed> Executed::decode(BytesView record) {
   if (record.size() < kHeaderBytes) return std::nullopt;
   const std::uint64_t first = read_u64(record, 0);
-  Executed one{first & ~kHasContext, read_u64(record, 8), record.substr(kHeaderBytes)};
+  Executed one{first & ~(kHasContext | kReadAnyUpdate), read_u64(record, 8),
+               record.substr(kHeaderBytes)};
+  one.read_any_update = (first & kReadAnyUpdate) != 0;
   if ((first & kHasContext) == 0) return one;
   if (one.payload.size() < kContextBytes) return std::nullopt;
   one.context = {Rules(read_u32(one.payload, 0)), read_u64(one.payload, 4)};

@@ -58,6 +58,7 @@ struct Executed {
   BytesView payload;
   // From Feature::kReplayContext on. An update without one is executed under the oldest rules.
   std::optional<Context> context = {};
+  bool read_any_update = false;  // LastWriters::kAnyUpdate was among its writers.
 
   // How it ends now. What it does that the account lacks is added to `amendments`.
   Bytes apply_to(State& state, const Account& account,

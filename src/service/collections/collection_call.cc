@@ -16,8 +16,8 @@ namespace {
 // All of these are part of Feature::kCollections.
 constexpr std::uint64_t kMaxAllowedWork = 512'000'000;  // It bounds the memory of a draft.
 constexpr std::uint64_t kAllowedPerByte = 3 * Draft::kPricePerWrittenByte;
-// The size of a script does not bound its commands, so it pays one unit for so many allowed ones.
-constexpr std::uint64_t kAllowedPerUnitOfScript = 8;
+// Allowed work fails no command, but its request or script then pays one unit for so many.
+constexpr std::uint64_t kAllowedPerPaidUnit = 8;
 constexpr std::uint64_t kFreedForEachAdded = 2;
 constexpr std::uint64_t kPricePerOpenedKey = 2048;
 constexpr std::uint64_t kPricePerReplyPart = 192;
@@ -28,7 +28,7 @@ bool is_allowed_descents(const CommandSpec& spec) {
 
 Draft::Work most_work_of(const Call& call) {
   const std::uint64_t budget = call.collection_budget;
-  return {budget, call.is_in_script ? kAllowedPerUnitOfScript * budget : kMaxAllowedWork};
+  return {budget, call.is_in_script ? kAllowedPerPaidUnit * budget : kMaxAllowedWork};
 }
 
 }  // namespace
@@ -64,7 +64,7 @@ void CollectionCall::write_with(CollectionHandler handler, Keyspace& map, const 
 // Returns false if the reply has become an error.
 bool CollectionCall::finish(Value& reply) {
   const auto [budgeted, allowed] = draft_.work();
-  call_.work += budgeted + (call_.is_in_script ? allowed / kAllowedPerUnitOfScript : 0);
+  call_.work += budgeted + allowed / kAllowedPerPaidUnit;
   if (error_.empty() && draft_.is_over_budget()) error_ = kTooManyMembers;
   if (!error_.empty()) set_error(reply, error_);
   return error_.empty();

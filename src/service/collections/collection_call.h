@@ -33,9 +33,8 @@ class CollectionCall {
   void fail(std::string_view error);
   bool goes_on() const;  // No error has occurred, and no limit is passed.
   void charge(std::uint64_t work) { draft_.charge(work); }
-  // The size of a batch bounds the work that is in proportion to a request. No budget therefore
-  // pays
-  // for the next descent into this collection, or for storing so many bytes of the arguments.
+  // Work in proportion to the arguments is cheap, and is done even on a spent budget. This allows
+  // the next descent into the collection, and storing so many bytes.
   void allow_descent(const Collection& collection, std::size_t bytes);
   // Returns the argument at this position, and allows a descent for it.
   BytesView member_of(const Collection& collection, int position);

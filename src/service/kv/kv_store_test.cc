@@ -46,6 +46,9 @@ std::string text_of(const Value& value) {
     case Value::kMap:
     case Value::kSet:
     case Value::kVerbatim:
+    case Value::kReal:
+    case Value::kNullArray:
+    case Value::kPairs:
     case Value::KIND_NOT_SET:
       break;
   }

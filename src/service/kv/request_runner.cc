@@ -19,9 +19,6 @@
 namespace steward::kv {
 namespace {
 
-constexpr std::string_view kTooMuchWork =
-    "ERR too much work in one pipeline or transaction: send this command by itself";
-
 constexpr std::uint64_t kAnyWork = std::numeric_limits<std::uint64_t>::max();
 // An ordered KEYS of a client that cannot continue with SCAN: about a million keys.
 constexpr std::uint64_t kMaxUnreservedWork = 1 << 30;

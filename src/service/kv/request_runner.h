@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "common/features.h"
 #include "service/kv/command_spec.h"
@@ -18,6 +19,9 @@ inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
 // The same for a transaction, and for all updates of one client key in one batch. It is also the
 // most that one KEYS may cost in a request with a reservation.
 inline constexpr std::uint64_t kMaxBatchWork = 16'000'000;
+
+inline constexpr std::string_view kTooMuchWork =
+    "ERR too much work in one pipeline or transaction: send this command by itself";
 
 enum class Access { kReadWrite, kReadOnly };
 
