@@ -33,7 +33,6 @@ set(ci_scenarios
   Faults.LeadersThatStopComeBack
   LaggingVoterAfterMerge.*
   Leaders.NoneIsReplacedWithoutNeed
-  Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
   LostVoter/StableCheckpointOf.*/PbftOverPbft
   Merges.InSpiteOfLyingSources
   Merges/PowerLoss.*
@@ -48,7 +47,6 @@ set(ci_scenarios
   PaceIsCalm.AfterAShortLossOnABusyLink
   PaceIsCalm.BesideSlanderingFollowers
   PaceIsCalm.WhileALeaderThrottlesAHeavyClientInOneSite
-  PaceIsCalm.WithAThousandClientsInOneSite
   PaceIsCalm.WithLargeUpdatesInOneSite
   PaceIsCalm.WithPausesInOneSite
   PaceIsCalm.WithSlowDisksInThreeSites
@@ -56,7 +54,6 @@ set(ci_scenarios
   PaceOfLeaders.CountsMoreThanTheOldestEightUpdates
   PaceOfLeaders.DoesNotCountPaddingAsLoad
   PaceOfLeaders.EndsTheRoleOfALeaderThatStarves*
-  PaceIsCalm.WithSlowThresholdSignatures
   PaceOfLeaders.MakesNoClientOfThreeSitesRepeatAnUpdate
   PaceOfLinks.*BetweenTrustedSites
   PaceOfLinks.ReplacesAForwarderThatDelaysOnlyAcknowledgements
@@ -73,7 +70,6 @@ set(ci_scenarios
   Refresh.SharesAreRenewedAtIntervalsUnderLoad
   RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
   Sessions.ProcessesGetTheirOwnResultsAmongFaultsAndLiars
-  SitesOfTen.TolerateFiveThatDivideTheLeaderSite
   Sizes/OneSite.AFloodFromFarAwayHindersNobody/0
   Sizes/OneSite.ForgedCertificatesConvinceNobody/0
   Sizes/OneSite.LeadersThatAreAlwaysLateAreReplaced/0
@@ -98,9 +94,6 @@ set(ci_scenarios
   Stores/InterruptedRecovery.*
   Stores/RaiseDuringRecovery.*
   Swarm.FlatPaxosOf3
-  Swarm.FlatPaxosOf5
-  Swarm.FlatPbftOf10
-  Swarm.PaxosOverPaxos
   ThreeSites.AnswersOfLiarsDoNotReachClients
   ThreeSites.EquivocatingLeadersDoNotDivideSites
   ThreeSites.FalseAccusationsFallBack
@@ -118,7 +111,6 @@ set(ci_scenarios
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PbftOverSingle
-  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PbftOverSingle
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPbft
@@ -144,15 +136,18 @@ set(soak_scenarios
   Faults.AServerThatWasAwayForLongCatchesUpBySnapshot
   Leaders.OfPaxosSitesAreReplaced
   Leaders.OfPbftSitesAreReplaced
+  Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
   Load.MemoryStaysBounded
   LostSite.DoesNotGoOnWithAnotherThatMissedWhatItForgot
   LostSite.SignsWithSharesThatWereRenewedAndRenewsThemAgain
   PaceIsCalm.WhileALeaderThrottlesAHeavyClientInThreeSites
   PaceIsCalm.WhileSlowUpdatesKeepTheReceiversOfLinksBusy
+  PaceIsCalm.WithAThousandClientsInOneSite
   PaceIsCalm.WithAThousandClientsInThreeSites
   PaceIsCalm.WithAThousandClientsOnTwoCores
   PaceIsCalm.WithLargeUpdatesInThreeSites
   PaceIsCalm.WithPausesInThreeSites
+  PaceIsCalm.WithSlowThresholdSignatures
   PaceIsCalm.WithTwelveServersOnTwoCoresForAMinute
   PaceOfLeaderSite.IsNotBlamedForSlowEntryServers
   PaceOfLeaderSite.ReplacesAPbftSiteThatDelaysEveryone
@@ -161,6 +156,7 @@ set(soak_scenarios
   Partitions.LinksThatCarryNextToNothingHoldLittleAndRecover
   Refresh.AServerThatMissedRenewalsSignsAgain
   Refresh.CrashesDuringRenewalsLeaveUsableShares
+  SitesOfTen.TolerateFiveThatDivideTheLeaderSite
   SitesOfTen.TolerateFiveThatStopTheLeaderSite
   SitesOfTen.TolerateFour*
   SitesOfTen.TolerateSome*
@@ -170,8 +166,11 @@ set(soak_scenarios
   StewardCatchUp.*NineTenths*
   StewardCatchUp.Survives*
   StewardLiveness.AServerThatWasAwayCatchesUpWhateverOldCheckpointsItIsShown
+  Swarm.FlatPaxosOf5
+  Swarm.FlatPbftOf10
   Swarm.FlatPbftOf4
   Swarm.FlatPbftOf7
+  Swarm.PaxosOverPaxos
   Swarm.PaxosOverSingle
   Swarm.PbftOverPaxos
   Swarm.PbftOverPbft
@@ -188,6 +187,7 @@ set(soak_scenarios
   TooManyLiars.WhoAreTwoEachDoNoOtherHarm
   Transfer.ACrashAtAnyTimeAfterTheInstallationLeavesTheSnapshot
   Transfer.GoesOnAfterACrashInSpiteOfALiarAndASilentServer
+  TrustedCatchUp.SurvivesRestartsOfNodesAndExecutorsAndTheLossOfADisk
   WideViews.UnderLoad
   WideViews/*/PaxosOverMixed
   WideViews/*/PbftOverPbft
@@ -195,4 +195,5 @@ set(soak_scenarios
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverPbft
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PbftOverSingle
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPbft
+  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPbft)
