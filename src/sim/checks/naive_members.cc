@@ -32,6 +32,7 @@ Extent extent_of(const NaiveMembers::Steps& steps, const Bytes& key, bool is_wri
   std::set<char> types;
   bool reads_whole = false;
   bool writes_whole = false;
+  bool has_removed = false;
   for (const CheckedStep& step : steps) {
     const Bytes& name = step.command[0];
     writes_whole |= step.is_script;
@@ -43,6 +44,8 @@ Extent extent_of(const NaiveMembers::Steps& steps, const Bytes& key, bool is_wri
     types.insert({type_needed_by(name), step.type_before.value_or(type_needed_by(name))});
     const bool removes = name == "HDEL" || name.ends_with("REM");
     writes_whole |= (removes && step.had_deadline) || (is_written && !step.exists_after);
+    writes_whole |= has_removed && !removes && may_write(name);
+    has_removed |= removes;
   }
   if (writes_whole || types.size() != 1) return Extent::kWritesWhole;
   return reads_whole ? Extent::kReadsWhole : Extent::kMembers;
