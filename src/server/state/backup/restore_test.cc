@@ -361,6 +361,7 @@ TEST(SecondRestore, AFailedOneLeavesTheAdoptedHashKey) {
 TEST(SecondRestore, TheStoreKeepsTheLaterTime) {
   for (const UnixMs in_snapshot : {1000U, 3000U}) {
     kv::KvStore replaced({});
+    replaced.use_records(Records::in_memory());
     replaced.advance_time(2000);
     kv::KvStore restored({});
     restored.use_records(Records::in_memory());
