@@ -130,12 +130,10 @@ BytesView CollectionCall::member_of(const Collection& collection, int position) 
   return text(position);
 }
 
-// The history omits some commands of a request, so a write cannot depend on its place there. Nor
-// can it depend on overwritten updates, which the graph does not count.
+// It must not depend on overwritten updates, which the graph does not count.
 std::uint64_t CollectionCall::random_seed(const Collection& collection) const {
   const std::uint64_t of_key = mix(map_.hash(command().args(1)) + collection.size());
-  const bool keeps_place = spec_.read != nullptr || call_.is_in_script;
-  return mix(mix(of_key + call_.setting.client_time) + (keeps_place ? call_.ordinal : 0));
+  return mix(mix(of_key + call_.setting.client_time) + call_.ordinal);
 }
 
 // --- arguments

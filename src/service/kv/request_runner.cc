@@ -148,6 +148,12 @@ class Runner {
 
   bool work_is_spent() const { return work_ >= budget_.request || budget_.batch_is_spent; }
 
+  // Random choices depend on it. The history omits some commands, but no SPOP that took a member.
+  std::uint64_t ordinal_of(const CommandSpec* spec) const {
+    const bool writes = spec != nullptr && spec->write != nullptr;
+    return writes ? random_pops_ : static_cast<std::uint64_t>(response_.values_size());
+  }
+
   // Once it is 0, only those commands succeed whose work is in proportion to their arguments.
   std::uint64_t collection_budget() const {
     const std::uint64_t most = request_.atomic() ? kMaxCollectionWork : budget_.request;
@@ -180,7 +186,7 @@ class Runner {
                     work_,
                     budget_.search,
                     setting_,
-                    static_cast<std::uint64_t>(response_.values_size()),
+                    ordinal_of(spec),
                     collection_budget()};
     if (problem) {
       set_error(reply, *problem);
@@ -264,7 +270,9 @@ class Runner {
       return Outcome::kBeyondReservation;
     }
     if (setting_.publisher != nullptr) setting_.publisher->begin_command(spec.name);
+    const std::uint64_t changes = map_.changes();
     spec.write(map_, call, reply);
+    if (spec.name == "spop" && map_.changes() != changes) ++random_pops_;
     if (reply.error() == kTooManyMembers) return after_too_many_members(call);
     const bool is_too_large = reply.error() == kValueTooLarge || reply.error() == kPageFull ||
                               reply.error() == kStillMoving;
@@ -345,6 +353,7 @@ class Runner {
   const bool reserves_;
   std::size_t room_ = limits::kMaxServiceResultBytes;
   std::uint64_t work_ = 0;
+  std::uint64_t random_pops_ = 0;
   bool may_pause_ = true;
   bool is_metered_ = false;  // the last command
   bool has_searched_ = false;
