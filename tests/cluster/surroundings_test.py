@@ -92,7 +92,8 @@ class Running(ClusterCase):
         reader, writer = os.pipe()
         process = self.start_victim(stderr=writer)
         os.close(writer)
-        self.assertIn(b"listening", os.read(reader, 1 << 16))
+        with open(reader, "rb", closefd=False) as log:
+            self.assertTrue(any(b"listening" in line for line in log))
         os.close(reader)
         self.make_it_talk()
         self.assertIsNone(process.poll())
