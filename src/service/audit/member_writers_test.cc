@@ -1,4 +1,5 @@
 #include "service/audit/testing/audited_service_case.h"
+#include "service/kv/key_hash.h"
 
 namespace steward::audit {
 namespace {
@@ -72,7 +73,12 @@ TEST_F(MembersInTheGraph, EmptyingAndRefillingInOneRequestHidesNoWriter) {
 }
 
 TEST_F(MembersInTheGraph, AnOverwrittenUpdateDecidesNoRandomChoice) {
-  for (int i = 0; i < 12; ++i) run(ann_, {"SADD", "s", std::to_string(i)});
+  // An overwrite ends a dependency only if no other member shares the group.
+  const auto group = [](BytesView member) { return kv::hash_of({}, member) % 256; };
+  for (int i = 0; i < 50; ++i) {
+    const Bytes member = std::to_string(i);
+    if (group(member) != group("x")) run(ann_, {"SADD", "s", member});
+  }
   run_bad({"SADD", "s", "x"});
   run_as_new_user({"SREM", "s", "x"});
   const Bytes popped = run(ann_, {"SPOP", "s"});
