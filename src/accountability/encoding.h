@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "common/bytes.h"
+#include "common/varint.h"
 
 namespace steward::accountability {
 
@@ -16,14 +17,6 @@ inline std::uint64_t checksum(BytesView bytes) {
     sum = (sum ^ static_cast<unsigned char>(c)) * 0x100000001b3;
   }
   return sum;
-}
-
-inline void append_number(Bytes& out, std::uint64_t value) {
-  while (value >= 0x80) {
-    out.push_back(static_cast<char>(value | 0x80));
-    value >>= 7;
-  }
-  out.push_back(static_cast<char>(value));
 }
 
 // Reads numbers until one is cut off or too long; from then on it has failed and gives zeros.

@@ -183,8 +183,7 @@ class Client::Impl {
       return send(pending);
     }
     // Other requests of this client's key have spent the budget of that batch. The next has its
-    // own.
-    // A script could return the same text itself.
+    // own. A script could return the same text itself.
     const bool is_script = kv::find_command(pending->request.commands(0).args(0))->runs_script();
     if (!is_script && response.values_size() == 1 &&
         response.values(0).error() == kv::kTooMuchWork &&

@@ -49,7 +49,7 @@ struct Call {
   std::uint64_t& work;          // of the request so far; searches and metered commands add theirs
   std::uint64_t search_budget;  // KEYS says kSearchTooLong rather than cost more
   const Setting& setting;
-  std::uint64_t ordinal = 0;            // of the command in its request or script
+  std::uint64_t ordinal = 0;            // It varies the random choices within a request.
   std::uint64_t collection_budget = 0;  // Beyond it, a command says kTooManyMembers.
   bool is_in_script = false;
 };
