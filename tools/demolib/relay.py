@@ -8,6 +8,7 @@ import os
 import queue
 import socket
 import statistics
+import struct
 import threading
 import time
 from collections.abc import Callable
@@ -19,6 +20,7 @@ from demolib.cluster import free_ports
 
 HOST = "127.0.0.1"
 TURN_BYTES = 8 << 10  # the most that one connection sends before the others have their turn
+NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST = 4, 20, 1  # from the headers of Linux
 
 # Bytes with the time at which they arrive. No bytes stand for the end of the stream.
 InFlight = queue.SimpleQueue[tuple[float, bytes]]
@@ -87,17 +89,24 @@ class Link:
         shut_down(target)
 
 
-def inode_of_caller(accepted: socket.socket) -> str | None:
-    """The inode of the socket at the other end of a connection within this machine."""
-    ports = [f"{address[1]:04X}" for address in (accepted.getpeername(), accepted.getsockname())]
-    for line in Path("/proc/net/tcp").read_text().splitlines()[1:]:
-        fields = line.split()
-        if [address[-4:] for address in fields[1:3]] == ports and fields[9] != "0":
-            return fields[9]
-    return None
+def inode_of_caller(accepted: socket.socket) -> int | None:
+    """The inode of the socket at the other end of a connection within this machine.
+
+    It asks sock_diag(7) for this one socket. /proc/net/tcp also lists all recently closed ones, and
+    after a benchmark, reading it for each connection takes longer than a handshake may."""
+    host = socket.inet_aton(HOST)
+    ends = struct.pack("!HH16s16s", accepted.getpeername()[1], accepted.getsockname()[1], host, host)
+    any_state = no_cookie = -1
+    request = struct.pack("=BB2xi36s4xq", socket.AF_INET, socket.IPPROTO_TCP, any_state, ends,
+                          no_cookie)
+    header = struct.pack("=IHH8x", 16 + len(request), SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST)
+    with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, NETLINK_SOCK_DIAG) as kernel:
+        kernel.send(header + request)
+        kind, inode = struct.unpack_from("=4xH78xI", kernel.recv(4096))
+    return int(inode) if kind == SOCK_DIAG_BY_FAMILY else None
 
 
-def holds_socket(pid: int, inode: str | None) -> bool:
+def holds_socket(pid: int, inode: int | None) -> bool:
     with suppress(OSError):
         for descriptor in Path(f"/proc/{pid}/fd").iterdir():
             with suppress(OSError):
