@@ -33,5 +33,6 @@ steward_test(sim
     faults/disk_faults_test.cc cluster/epoch_driver_test.cc faults/fault_injector_test.cc
     cluster/supervisor_test.cc
     attacks/attacks_pace_test.cc workloads/message_users_test.cc workloads/collection_users_test.cc
+    checks/reference_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)

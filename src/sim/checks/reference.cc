@@ -91,12 +91,14 @@ bool Reference::has_deadlines() const {
   return timed != nullptr && timed->has_deadlines();
 }
 
-// It tries each reading as the time, and counts the servers and sites that have reached it.
+// It tries each reading as the time, and counts the servers and sites that have reached it. The
+// service hears only the latest, because a step in between would shift the sweeps of followers.
 void Reference::report_clock(Sequence sequence, const wire::Update& report,
                              const ClusterConfig& config, const crypto::KeyDirectory& keys) {
   auto* timed = dynamic_cast<Timed*>(service_.get());
   if (!admit(sequence, report) || timed == nullptr) return;
   clocks_[report.client()] = report.clock_ms();
+  UnixMs agreed = 0;
   for (const auto& [unused, time] : clocks_) {
     std::map<SiteId, std::uint32_t> reached;
     for (const auto& [key, clock] : clocks_) {
@@ -112,9 +114,10 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
       sites += reached[site] >= config.sites[site].holders().one_correct() ? 1U : 0U;
     }
     if (sites >= config.quorums().one_correct() && servers >= std::min(holders, 2U)) {
-      timed->advance_time(time);
+      agreed = std::max(agreed, time);
     }
   }
+  timed->advance_time(agreed);
 }
 
 bool Reference::admit(Sequence sequence, const wire::Update& update) {
