@@ -2,9 +2,11 @@
 files."""
 
 import json
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
-from cluster_case import LoadedCase, wait_for
+from cluster_case import ClusterCase, LoadedCase, wait_for
 
 
 class Refresh(LoadedCase):
@@ -92,6 +94,28 @@ class Refresh(LoadedCase):
 
 class RefreshInTheGlobalOrder(Refresh):
     wide = "steward"
+
+
+class SilentSite(ClusterCase):
+    local = "pbft"
+    sites = 2
+    crypto = Refresh.crypto
+
+    def test_the_command_keeps_waiting(self):
+        cluster = self.cluster
+        with self.redis(1) as redis:
+            redis.command("SET", "started", "yes")
+        self.wait_equal()
+        cluster.kill_server(1, 3)  # The command waits for this server until its time is over.
+        others = [(1, server) for server in range(3)]
+        command = self.enterContext(ThreadPoolExecutor()).submit(cluster.refresh_keys, 1, "--wait", "45")
+        wait_for("the others have new shares",
+                 lambda: sum(one.own_share_epoch for one in cluster.status().values()) == 3)
+        cluster.kill_servers(others)
+        time.sleep(6)
+        for server in others:
+            cluster.start_server(*server)
+        self.assertIn("3 of 4 servers hold new shares", command.result())
 
 
 if __name__ == "__main__":

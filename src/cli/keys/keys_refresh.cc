@@ -54,13 +54,17 @@ class Refresh {
                                                       heard->answers.size(), servers_.size())};
   }
 
-  // Looks until `enough` or the time is over; what it saw last.
+  // It looks until `enough` or until the time is over, and returns what it saw last. A site that
+  // has answered once may be silent for a while.
   Result<Renewals> wait(const std::function<bool(const Renewals&)>& enough) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(flags_.wait_s);
     for (std::string shown;;) {
       auto now = look();
-      if (!now || enough(*now) || std::chrono::steady_clock::now() >= deadline) return now;
-      if (std::exchange(shown, now->phase) != now->phase) {
+      if (now) has_answered_ = true;
+      const bool is_done =
+          now ? enough(*now) : !has_answered_ || now.error().code != ErrorCode::kUnavailable;
+      if (is_done || std::chrono::steady_clock::now() >= deadline) return now;
+      if (now && std::exchange(shown, now->phase) != now->phase) {
         process::remark("site {}: {}…\n", config_.sites[flags_.site].name, now->phase);
       }
       std::this_thread::sleep_for(std::chrono::milliseconds(200));
@@ -120,6 +124,7 @@ class Refresh {
   const KeysRefreshFlags& flags_;
   const ClusterConfig config_;
   const std::uint32_t faults_;
+  bool has_answered_ = false;
   std::vector<ServerId> servers_;
   Statuses statuses_;
 };
