@@ -101,7 +101,7 @@ class SilentSite(ClusterCase):
     sites = 2
     crypto = Refresh.crypto
 
-    def test_the_command_keeps_waiting(self):
+    def fall_silent_during_a_renewal(self):
         cluster = self.cluster
         with self.redis(1) as redis:
             redis.command("SET", "started", "yes")
@@ -112,10 +112,22 @@ class SilentSite(ClusterCase):
         wait_for("the others have new shares",
                  lambda: sum(one.own_share_epoch for one in cluster.status().values()) == 3)
         cluster.kill_servers(others)
+        return command, others
+
+
+class BrieflySilentSite(SilentSite):
+    def test_the_command_keeps_waiting(self):
+        command, others = self.fall_silent_during_a_renewal()
         time.sleep(6)
         for server in others:
-            cluster.start_server(*server)
+            self.cluster.start_server(*server)
         self.assertIn("3 of 4 servers hold new shares", command.result())
+
+
+class SiteThatStaysSilent(SilentSite):
+    def test_the_command_says_that_it_has_sent_the_order(self):
+        command, _ = self.fall_silent_during_a_renewal()
+        self.assertRegex(str(command.exception()), "(?s)servers answer….*the order was sent")
 
 
 if __name__ == "__main__":

@@ -64,8 +64,9 @@ class Refresh {
       const bool is_done =
           now ? enough(*now) : !has_answered_ || now.error().code != ErrorCode::kUnavailable;
       if (is_done || std::chrono::steady_clock::now() >= deadline) return now;
-      if (now && std::exchange(shown, now->phase) != now->phase) {
-        process::remark("site {}: {}…\n", config_.sites[flags_.site].name, now->phase);
+      const std::string state = now ? now->phase : now.error().message;
+      if (std::exchange(shown, state) != state) {
+        process::remark("site {}: {}…\n", config_.sites[flags_.site].name, state);
       }
       std::this_thread::sleep_for(std::chrono::milliseconds(200));
     }
@@ -156,7 +157,12 @@ int run(const KeysRefreshFlags& flags) {
     return process::report(status.error());
   const auto now =
       refresh.wait([&](const Renewals&) { return refresh.unconfirmed(before->epoch).empty(); });
-  if (!now) return process::report(now.error());
+  if (!now) {
+    return process::report(
+        {now.error().code,
+         now.error().message +
+             "; the order was sent, and 'steward status' shows what comes of it"});
+  }
   if (now->renewed <= before->epoch) {
     return process::report(
         {ErrorCode::kUnavailable,
