@@ -16,7 +16,7 @@ from contextlib import ExitStack, suppress
 from itertools import permutations
 from pathlib import Path
 
-from demolib.cluster import free_ports
+from demolib.cluster import ClusterError, free_ports
 
 HOST = "127.0.0.1"
 TURN_BYTES = 8 << 10  # the most that one connection sends before the others have their turn
@@ -106,6 +106,16 @@ def inode_of_caller(accepted: socket.socket) -> int | None:
     return int(inode) if kind == SOCK_DIAG_BY_FAMILY else None
 
 
+def require_sock_diag() -> None:
+    with socket.create_server((HOST, 0)) as listener, \
+            socket.create_connection(listener.getsockname()), listener.accept()[0] as accepted, \
+            suppress(OSError):
+        if inode_of_caller(accepted) is not None:
+            return
+    raise ClusterError("the relay needs sock_diag(7), which this kernel or sandbox does not offer; "
+                       "try 'modprobe tcp_diag'")
+
+
 def holds_socket(pid: int, inode: int | None) -> bool:
     with suppress(OSError):
         for descriptor in Path(f"/proc/{pid}/fd").iterdir():
@@ -120,6 +130,7 @@ class Relay:
     closes a connection from a process that has not been placed at another site than its target."""
 
     def __init__(self, stack: ExitStack, sites: int, latency_s: float, bits_per_s: float) -> None:
+        require_sock_diag()
         self._stack = stack
         self._links = {pair: Link(latency_s, bits_per_s) for pair in permutations(range(sites), 2)}
         self._site_of: dict[int, int] = {}
