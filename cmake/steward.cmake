@@ -22,6 +22,10 @@ target_include_directories(steward_options INTERFACE
 if(STEWARD_SANITIZE)
   target_compile_options(steward_options INTERFACE
     -fsanitize=${STEWARD_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
+  # The instrumentation makes g++ report empty optionals as uninitialized. Other builds keep this
+  # warning.
+  target_compile_options(steward_options INTERFACE
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   target_link_options(steward_options INTERFACE -fsanitize=${STEWARD_SANITIZE})
 endif()
 if(STEWARD_FUZZ)
