@@ -292,17 +292,41 @@ TEST_F(EpochRecovery, ALostSiteFormsNoQuorumWithOneThatHasNeverHeardFromIt) {
   readmit_and_lose_another_site();
 }
 
-// The site executes the first batch with its own Accept, which no other site has seen.
+bool is_steward_protocol(const Bytes& frame) {
+  wire::Envelope envelope;
+  return envelope.ParseFromString(frame) &&
+         (envelope.kind() == wire::KIND_SITE_WORD || envelope.kind() == wire::KIND_HIERARCHY);
+}
+
+// Its first Proposals could still arrive anywhere, so the checker holds the site to them.
+TEST_F(EpochRecovery, AnUnheardLeaderSiteThatStartsAnewContradictsNoProposal) {
+  make(cluster_around(0, LocalProtocol::kPbft, WideProtocol::kSteward));
+  world_->network().lose([](ServerId from, ServerId to, const Bytes& frame) {
+    return from.site == 0 && to.site != 0 && is_steward_protocol(frame);
+  });
+  world_->start_clients();
+  ASSERT_TRUE(within(10s, [this] { return world_->checker().wide_proposals() > 0; }));
+  world_->run_for(1s);
+  strike<Wipe>(members_of(0));
+  world_->checker().site_lost_memory(0);
+  world_->network().lose([](ServerId, ServerId, const Bytes&) { return false; });
+  strike<Restart>(members_of(0));
+  ASSERT_TRUE(acknowledges(0));
+  EXPECT_EQ(status({0, 0}).wide_view(), 0U);
+}
+
+// The site executes the first update with its own Accept, which no other site has seen. Site 2
+// accepts only the opening batch.
 TEST_F(EpochRecovery, AStewardSiteThatAloneHasExecutedABatchDoesNotCountAsNew) {
   make(cluster_around(kStruckSite, LocalProtocol::kPbft, WideProtocol::kSteward));
   world_->reconfigurer();
-  world_->network().lose([](ServerId from, ServerId to, const Bytes& frame) {
-    wire::Envelope envelope;
-    return from.site != to.site && to.site != kStruckSite && envelope.ParseFromString(frame) &&
-           (envelope.kind() == wire::KIND_SITE_WORD || envelope.kind() == wire::KIND_HIERARCHY);
+  world_->network().lose([this](ServerId from, ServerId to, const Bytes& frame) {
+    const bool is_cut =
+        from.site == kStruckSite || (to.site == 2 && world_->checker().agreed() > 0);
+    return from.site != to.site && is_cut && is_steward_protocol(frame);
   });
   ASSERT_TRUE(acknowledges(kStruckSite));
-  ASSERT_EQ(status({0, 0}).sequence(), 0U);
+  ASSERT_EQ(status({0, 0}).sequence(), 1U);
   const std::vector<ServerId> all = members_of(kStruckSite);
   wipe(all);
   world_->run_for(1s);

@@ -40,6 +40,7 @@ bool AssignSequence::voted(Sequence n) const {
 
 // How far sequences may be given out: W_g beyond what is ordered, W_l beyond what is proposed.
 Sequence AssignSequence::limit() const {
+  if (context_.is_opening()) return 1;
   const Sequence aru = context_.history.aru();
   const Sequence most = aru + context_.options.global_window;
   Sequence proposal_aru = aru;
@@ -130,6 +131,9 @@ bool AssignSequence::admissible(Sequence n, const crypto::Digest& digest) const 
   };
   if (context_.history.ordered(n)) return reject(counters::kPrePrepareOrdered);
   if (n > context_.window_end()) return reject(counters::kPrePrepareBeyondWindow);
+  if (context_.is_opening() && (n > 1 || digest != wire::make_batch({})->digest)) {
+    return reject(counters::kPrePrepareNotBound);
+  }
   const auto bound = context_.bound(n);
   if (bound && *bound != digest) return reject(counters::kPrePrepareNotBound);
   if (voted(n) && context_.history.find(n)->vote->digest != digest) {

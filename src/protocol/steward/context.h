@@ -86,6 +86,9 @@ class Context {
   std::optional<crypto::Digest> bound(Sequence n) const;
   Sequence highest_bound() const;  // or ordered
   Sequence window_end() const;
+  bool is_opening() const {
+    return options.opens_with_empty_batch && views.now.global == 0 && history.aru() == 0;
+  }
   // Are the batches at hand, where they are not in the state already? All of them are kept from now
   // on, and those that are missing asked for.
   bool has_payloads(const EvidenceBySequence& evidence);

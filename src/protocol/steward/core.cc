@@ -98,6 +98,7 @@ class StewardCore : public Core {
   };
   std::map<ServerIndex, Early> early_;
   ViewPair early_taken_;                 // up to these views
+  bool was_opening_ = false;             // when they were last taken
   std::optional<ViewPair> represented_;  // the views in which this server took over last
   bool tick_armed_ = false;
   bool tick_fast_ = false;
@@ -178,6 +179,7 @@ void StewardCore::start(Actions& actions) {
   assign_global_order_.resume();
   local_view_change_.resume();
   early_taken_ = context_.views.constrained;
+  was_opening_ = context_.is_opening();
   settle();
   context_.out = nullptr;
 }
@@ -238,12 +240,14 @@ void StewardCore::receive_from_site(const std::shared_ptr<const Message>& messag
   local_view_change_.on_new_reps(message->servers);  // passed on
 }
 
-// What is for views in which this server may not act yet is kept.
+// What is for views in which this server may not act yet is kept, and so is a PrePrepare that
+// overtakes the Accepts of the opening batch.
 bool StewardCore::hold_early(const std::shared_ptr<const Message>& message) {
   const proto::ServerMessage& body = message->body;
   const ViewPair view =
       body.has_pre_prepare() ? view_of(body.pre_prepare()) : view_of(body.prepare());
-  const bool of_now = view == context_.views.now && context_.constrained();
+  const bool overtakes = context_.is_opening() && body.pre_prepare().sequence() > 1;
+  const bool of_now = view == context_.views.now && context_.constrained() && !overtakes;
   if (of_now || view < context_.views.now) return false;
   Early& early = early_[message->from.server];
   std::size_t bytes = 0;
@@ -258,8 +262,10 @@ bool StewardCore::hold_early(const std::shared_ptr<const Message>& message) {
 }
 
 void StewardCore::take_early() {
-  if (!context_.constrained() || early_taken_ == context_.views.now) return;
+  if (!context_.constrained()) return;
+  if (early_taken_ == context_.views.now && was_opening_ == context_.is_opening()) return;
   early_taken_ = context_.views.now;
+  was_opening_ = context_.is_opening();
   for (auto& [server, early] : std::exchange(early_, {})) {
     for (const auto& message : early.messages) receive_from_site(message);
   }
@@ -380,6 +386,7 @@ Progress StewardCore::progress() const {
   progress.aru = context_.history.aru();
   progress.stable = reconciliation_.stable();
   progress.slots = context_.history.slots().size();
+  progress.is_opening = context_.is_opening();
   return progress;
 }
 

@@ -51,6 +51,9 @@ struct Options {
                                                                         SiteId) { return false; };
   // May a local round cover several sequence numbers? Once true, it stays true.
   std::function<bool()> aggregates = [] { return false; };
+  // Global view 0 orders one empty batch before anything else. A leader site that loses its disks
+  // before others have heard of it starts anew, and must then sign the same first Proposal.
+  bool opens_with_empty_batch = false;
 };
 
 struct Received {
@@ -161,6 +164,7 @@ struct Progress {
   Sequence aru = 0;
   Sequence stable = 0;
   std::size_t slots = 0;
+  bool is_opening = false;  // The host may propose only an empty batch.
 };
 
 class Core {

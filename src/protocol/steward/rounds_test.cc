@@ -168,6 +168,31 @@ void silence_representative(Sites& sites) {
   sites.ask(4);
 }
 
+TEST(StewardRounds, OnlyAnEmptyBatchIsPreparedAtTheOpening) {
+  Sites sites({.liars = {{0, 0}}, .opens_with_empty_batch = true});
+  silence_representative(sites);
+  const wire::BatchPtr empty = wire::make_batch({});
+  show_round(sites, 1, numbered_batches(1));
+  show_round(sites, 1, {empty, empty});
+  show_round(sites, 2, {empty});
+  EXPECT_EQ(prepares_signed(sites), 0U);
+  show_round(sites, 1, {empty});
+  EXPECT_EQ(prepares_signed(sites), 1U);
+}
+
+TEST(StewardRounds, ARoundThatOvertakesTheOpeningIsPreparedAfterIt) {
+  Sites sites({.liars = {{0, 0}}, .opens_with_empty_batch = true});
+  sites.set_mask([](ServerId, ServerId, proto::ServerMessage& body, wire::BatchPtr&) {
+    return body.pre_prepare().sequence() <= 1;
+  });
+  sites.ask(1);
+  show_round(sites, 2, numbered_batches(1));
+  const auto is_second = [](const auto& body) { return body.prepare().sequence() == 2; };
+  EXPECT_EQ(sites.signed_by(0, is_second).size(), 0U);
+  sites.run_for(200ms);
+  EXPECT_EQ(sites.signed_by(0, is_second).size(), 1U);
+}
+
 TEST(StewardRounds, OneRoundOrdersSeveralProposals) {
   Sites sites({});
   sites.ask(4);

@@ -65,6 +65,7 @@ TEST_P(Swarms, WhateverBreaksAllIsExecutedInTheEnd) {
     options.servers = GetParam().servers;
     options.faults = GetParam().faults;
     options.seed = seed;
+    options.opens_with_empty_batch = seed % 2 == 0;
     Sites sites(options);
     trouble(sites, options);
     heal(sites, options);

@@ -77,6 +77,7 @@ Options Sites::core_options(ServerId self) const {
   options.global_window = options_.global_window;
   options.checkpoint_interval = options_.checkpoint_interval;
   options.t1 = options_.t1;
+  options.opens_with_empty_batch = options_.opens_with_empty_batch;
   options.aggregates = [aggregates = options_.aggregates] { return aggregates; };
   return options;
 }
@@ -155,6 +156,9 @@ void Sites::offer(ServerId server) {
   const ViewPair view = one.core->progress().view;
   if (std::exchange(one.offered_in, view) != view) one.offered.clear();
   const std::size_t room = one.core->room();
+  if (room > 0 && !waiting_.empty() && one.core->progress().is_opening) {
+    return step(server, Propose{{wire::make_batch({})}});
+  }
   Propose offered;
   for (const Bytes& item : waiting_) {
     if (offered.batches.size() == room) break;

@@ -45,6 +45,7 @@ struct SitesOptions {
   Duration t1 = 500ms;
   std::set<ServerId> liars;
   bool aggregates = true;
+  bool opens_with_empty_batch = false;
 };
 
 class Sites {

@@ -46,6 +46,8 @@ Status BatchExecutor::open(const std::vector<agreement::Record>& log) {
     return transit.is_on_its_way(batch, to);
   };
   options.aggregates = [this] { return aggregates(); };
+  options.opens_with_empty_batch = config.epoch_recovery && config.sites.size() > 1 &&
+                                   Rules(epoch_.keys->rules).has(Feature::kEpochRecovery);
   auto core = hierarchy::open_core(options, log, state_.checkpoints.stored().sequence);
   if (!core) return core.error();
   core_ = std::move(*core);

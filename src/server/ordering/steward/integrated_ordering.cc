@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/overloaded.h"
+#include "common/probe.h"
 #include "protocol/steward/time_outs.h"
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
@@ -358,6 +359,10 @@ void IntegratedOrdering::propose() {
   while (pool_.has_pending()) {
     const std::size_t room = room_in_round();
     if (room == 0) break;
+    if (progress().is_opening) {
+      probe<"leader site opens an epoch with an empty batch">();
+      return executor_.step(hierarchy::Propose{{wire::make_batch({})}});
+    }
     const bool is_half_full =
         executor_.aggregates() ? pool_.fills_half_a_round(room) : pool_.fills_half_a_batch();
     if ((!is_half_full && progress().busy) || is_braked()) return;
