@@ -185,6 +185,8 @@ TEST_F(VerifierTest, BatchesAreCheckedBeforeTheyAreVotedFor) {
   const auto stranger = crypto::IdealAuthority(7).signer("stranger");
   event.set_client_update(test::signed_update(keys_, *stranger, 1, 1, "x"));
   EXPECT_EQ(proposal(event), "an update of an unknown client");
+  event.set_client_update(update() + "\x7a\x03xyz");
+  EXPECT_EQ(proposal(event), "an update in an unusual encoding");
   wire::Update order;
   order.set_client(keys_.client->public_key());
   order.set_raise_rules(1);
