@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "common/probe.h"
 
 namespace steward::site {
 namespace {
@@ -12,6 +13,8 @@ namespace {
 constexpr BatchNumber kEarlyBatches = 256;
 // The same by root, of each server: shares of statements that are not started here.
 constexpr std::size_t kEarlyShares = 256;
+// One retry asks for the shares of at most so many batches after each wanted one.
+constexpr std::size_t kRequestedAhead = 128;
 
 }  // namespace
 
@@ -303,6 +306,23 @@ void ThresholdSign::retry(SigningActions& actions) {
     if (entry.combining) continue;
     actions.requests.push_back(request(id, entry.need_proofs || with_proof));
     advance(id, entry, actions);
+  }
+  if (options_.by_root) return;
+  // A forwarder wants one batch after the other. After a restart or a renewal, it may lack the
+  // shares of its whole queue, and would otherwise send only one batch for each retry.
+  const auto is_usable = [this](const auto& share) {
+    return share.second.proven || !distrusted(share.first);
+  };
+  std::size_t left = 0;
+  for (const auto& [id, entry] : entries_) {
+    if (!entry.statement || !entry.signature.empty() || entry.combining) continue;
+    if (entry.wanted) {
+      left = kRequestedAhead;
+    } else if (left > 0 && std::ranges::count_if(entry.shares, is_usable) < options_.threshold) {
+      probe<"shares requested ahead for a link's queue">();
+      actions.requests.push_back(request(id, false));
+      --left;
+    }
   }
 }
 

@@ -138,6 +138,38 @@ TEST(ThresholdSign, EveryServerThatWantsItCombinesTheSignature) {
   EXPECT_EQ(site.checks, 0);
 }
 
+TEST(ThresholdSign, AQueueWhoseSharesWereMissedTakesFewRetries) {
+  Site site(4, 3);
+  site.cut = {{1, 0}, {2, 0}, {3, 0}};
+  for (BatchNumber batch = 1; batch <= 200; ++batch) site.start_all(batch);
+  site.cut.clear();
+  int retries = 0;
+  for (BatchNumber batch = 1; batch <= 200; ++batch) {
+    site.want(0, batch);
+    if (site.is_signed(0, batch)) continue;
+    site.retry(0);
+    ++retries;
+    ASSERT_TRUE(site.is_signed(0, batch));
+  }
+  EXPECT_EQ(retries, 2);
+}
+
+TEST(ThresholdSign, OneRetryServesTheQueuesOfTwoLinksInSpiteOfASuspect) {
+  Site site(4, 3);
+  site.liars = {1};
+  site.liars_prove = false;
+  site.cut = {{3, 0}};
+  for (BatchNumber batch = 1; batch <= 300; ++batch) site.start_all(batch);
+  site.want(0, 1);
+  site.want(0, 200);
+  site.cut.clear();
+  site.retry(0);
+  for (const BatchNumber batch : {100U, 300U}) {
+    site.want(0, batch);
+    EXPECT_TRUE(site.is_signed(0, batch));
+  }
+}
+
 TEST(ThresholdSign, FewerThanThresholdSharesMakeNoSignature) {
   Site site(4, 3);
   site.start(0);
