@@ -43,7 +43,7 @@ void AssignGlobalOrder::on_proposal(ServerId from, const SiteWordPtr& word) {
     return context_.reject(counters::kProposalNotOfLeader);
   }
   context_.follow_word(said.global_view(), word);
-  context_.proposed_in = std::max(context_.proposed_in, said.global_view());
+  context_.note_proposal(said);
   context_.brought = std::max(context_.brought, n);
   if (context_.history.ordered(n)) return answer_again(from, n);
   if (n > context_.window_end()) return context_.reject(counters::kProposalBeyondWindow);

@@ -58,7 +58,7 @@ std::optional<Sequence> AssignSequence::next_free() const {
 }
 
 std::size_t AssignSequence::room() const {
-  if (!context_.leads() || !context_.is_representative() || !context_.constrained()) return 0;
+  if (!context_.leads() || !context_.is_representative() || !context_.may_prepare()) return 0;
   const auto first = next_free();
   if (!first) return 0;
   const Sequence last = limit();
@@ -112,8 +112,10 @@ void AssignSequence::pre_prepare_again(Sequence n) {
 // batch. All up to the highest bound one, or as far as the windows go.
 void AssignSequence::advance() {
   follow_views();
-  if (!context_.leads() || !context_.is_representative() || !context_.constrained()) return;
-  const Sequence last = std::min(limit(), context_.highest_bound());
+  if (!context_.leads() || !context_.is_representative() || !context_.may_prepare()) return;
+  // In a later global view, other sites wait for the opening batch before they report.
+  const bool must_open = context_.is_opening() && view_.global > 0;
+  const Sequence last = must_open ? 1 : std::min(limit(), context_.highest_bound());
   for (Sequence n = context_.history.aru() + 1; n <= last; ++n) {
     if (proposed(n) || voted(n)) continue;
     const auto digest = context_.bound(n);
@@ -161,7 +163,7 @@ bool AssignSequence::admissible(const Message& pre_prepare) const {
 void AssignSequence::on_pre_prepare(const Message& message) {
   follow_views();
   const proto::PrePrepare& said = message.body.pre_prepare();
-  const bool due = context_.leads() && context_.constrained() &&
+  const bool due = context_.leads() && context_.may_prepare() &&
                    context_.from_representative(message.from.server, view_of(said));
   if (!due) return context_.reject(counters::kPrePrepareOtherView);
   if (!admissible(message)) return;
@@ -186,7 +188,7 @@ void AssignSequence::on_pre_prepare(const Message& message) {
 void AssignSequence::on_prepare(const Message& message) {
   follow_views();
   const proto::Prepare& said = message.body.prepare();
-  const bool due = context_.leads() && context_.constrained() && view_of(said) == view_ &&
+  const bool due = context_.leads() && context_.may_prepare() && view_of(said) == view_ &&
                    message.from.server != context_.representative();
   if (!due) return context_.reject(counters::kPrepareOtherView);
   const Sequence last = last_of(said);
@@ -222,6 +224,7 @@ void AssignSequence::certify(const Round& round) {
       certificate.proofs.push_back(encode_round_path(*tree, i));
     }
     context_.history.prepare(n, std::move(certificate), context_.out->appends);
+    if (!context_.constrained()) probe<"opening batch prepared during a view change">();
     sign_proposal(n, digest);
   }
   if (tree) probe<"aggregated round prepared">();
@@ -236,7 +239,7 @@ void AssignSequence::sign_proposal(Sequence n, const crypto::Digest& digest) {
 
 void AssignSequence::resume() {
   follow_views();
-  if (!context_.leads() || !context_.constrained()) return;
+  if (!context_.leads() || !context_.may_prepare()) return;
   for (const auto& [n, slot] : context_.history.slots()) {
     if (proposed(n)) continue;
     if (slot.prepared && slot.prepared->view == view_) sign_proposal(n, slot.prepared->digest);
@@ -256,7 +259,7 @@ Sequence AssignSequence::end_of_round(Sequence n) const {
 // The oldest round only: what stands behind it waits for it anyway.
 void AssignSequence::retransmit() {
   follow_views();
-  if (!context_.leads() || !context_.constrained()) return;
+  if (!context_.leads() || !context_.may_prepare()) return;
   const Sequence n = context_.history.aru() + 1;
   const History::Slot* slot = context_.history.find(n);
   if (slot == nullptr || proposed(n)) return;

@@ -53,6 +53,7 @@ bool ConstructLocalConstraint::due() const {
 // --- the representative
 
 void ConstructLocalConstraint::request() {
+  if (context_.is_opening()) return;
   requested_ = true;
   proto::ServerMessage message;
   set_view(view_, *message.mutable_request_local_state());
@@ -107,7 +108,8 @@ void ConstructLocalConstraint::on_request(ServerIndex from,
 }
 
 void ConstructLocalConstraint::report() {
-  if (!due() || !asked_base_ || context_.history.aru() < *asked_base_) return;
+  if (!due() || context_.is_opening()) return;
+  if (!asked_base_ || context_.history.aru() < *asked_base_) return;
   asked_base_.reset();
   proto::ServerMessage message;
   proto::LocalState* state = message.mutable_local_state();

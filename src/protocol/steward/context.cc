@@ -54,6 +54,11 @@ Sequence Context::highest_bound() const {
   return highest;
 }
 
+void Context::note_proposal(const proto::Proposal& proposal) {
+  if (options.opens_with_empty_batch && proposal.sequence() == 1) return;
+  proposed_in = std::max(proposed_in, proposal.global_view());
+}
+
 Sequence Context::window_end() const {
   return history.aru() + options.global_window + kWindowSlack;
 }

@@ -53,7 +53,7 @@ class Context {
   // The views that this server waits for: the next ones where its patience is at an end, else its
   // own.
   ViewPair wanted;
-  View proposed_in = 0;  // the highest global view in which the leader site has proposed something
+  View proposed_in = 0;  // the highest global view in which a Proposal has shown a constraint
   Sequence brought = 0;  // of the last Proposal that came from there, and not as an answer
   std::map<ServerId, std::size_t> given;  // bytes of batches, since the last tick
   GivenOutside given_outside;
@@ -86,9 +86,10 @@ class Context {
   std::optional<crypto::Digest> bound(Sequence n) const;
   Sequence highest_bound() const;  // or ordered
   Sequence window_end() const;
-  bool is_opening() const {
-    return options.opens_with_empty_batch && views.now.global == 0 && history.aru() == 0;
-  }
+  bool is_opening() const { return options.opens_with_empty_batch && history.aru() == 0; }
+  // The opening batch is the same in every view, so it needs no constraint.
+  bool may_prepare() const { return constrained() || (installed() && is_opening()); }
+  void note_proposal(const proto::Proposal& proposal);
   // Are the batches at hand, where they are not in the state already? All of them are kept from now
   // on, and those that are missing asked for.
   bool has_payloads(const EvidenceBySequence& evidence);

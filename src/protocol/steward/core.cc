@@ -97,9 +97,10 @@ class StewardCore : public Core {
     std::size_t bytes = 0;
   };
   std::map<ServerIndex, Early> early_;
-  ViewPair early_taken_;                 // up to these views
-  bool was_opening_ = false;             // when they were last taken
-  std::optional<ViewPair> represented_;  // the views in which this server took over last
+  ViewPair early_taken_;      // up to these views
+  bool was_opening_ = false;  // when they were last taken
+  // The views in which this server last took over, and whether it had their constraint.
+  std::optional<std::pair<ViewPair, bool>> represented_;
   bool tick_armed_ = false;
   bool tick_fast_ = false;
   Duration since_retransmit_{0};
@@ -240,14 +241,15 @@ void StewardCore::receive_from_site(const std::shared_ptr<const Message>& messag
   local_view_change_.on_new_reps(message->servers);  // passed on
 }
 
-// What is for views in which this server may not act yet is kept, and so is a PrePrepare that
+// What is for views in which this server may not act yet is kept, and so is a vote that
 // overtakes the Accepts of the opening batch.
 bool StewardCore::hold_early(const std::shared_ptr<const Message>& message) {
   const proto::ServerMessage& body = message->body;
   const ViewPair view =
       body.has_pre_prepare() ? view_of(body.pre_prepare()) : view_of(body.prepare());
-  const bool overtakes = context_.is_opening() && body.pre_prepare().sequence() > 1;
-  const bool of_now = view == context_.views.now && context_.constrained() && !overtakes;
+  const Sequence n = body.has_prepare() ? body.prepare().sequence() : body.pre_prepare().sequence();
+  const bool overtakes = context_.is_opening() && n > 1;
+  const bool of_now = view == context_.views.now && context_.may_prepare() && !overtakes;
   if (of_now || view < context_.views.now) return false;
   Early& early = early_[message->from.server];
   std::size_t bytes = 0;
@@ -262,7 +264,7 @@ bool StewardCore::hold_early(const std::shared_ptr<const Message>& message) {
 }
 
 void StewardCore::take_early() {
-  if (!context_.constrained()) return;
+  if (!context_.may_prepare()) return;
   if (early_taken_ == context_.views.now && was_opening_ == context_.is_opening()) return;
   early_taken_ = context_.views.now;
   was_opening_ = context_.is_opening();
@@ -348,10 +350,11 @@ void StewardCore::settle() {
 
 // A new representative says to the other sites what its predecessor may not have.
 void StewardCore::take_over() {
-  const bool acts = context_.is_representative() && (!context_.leads() || context_.constrained());
-  if (!acts || represented_ == context_.views.now) return;
+  const bool acts = context_.is_representative() && (!context_.leads() || context_.may_prepare());
+  const std::pair term(context_.views.now, context_.constrained());
+  if (!acts || represented_ == term) return;
   const bool first = context_.views.now == ViewPair{};
-  represented_ = context_.views.now;
+  represented_ = term;
   if (first) return;
   std::vector<ServerId> to;
   for (SiteId site = 0; site < context_.site_count(); ++site) {
@@ -361,7 +364,9 @@ void StewardCore::take_over() {
 }
 
 bool StewardCore::installing() const {
-  const bool binds = context_.leads() && !context_.constrained();
+  // In global view 0, the opening batch and the constraint that follows it wait for work.
+  const bool is_deferred = context_.is_opening() && context_.views.now.global == 0;
+  const bool binds = context_.leads() && !context_.constrained() && !is_deferred;
   return binds || global_view_change_.unfinished();
 }
 

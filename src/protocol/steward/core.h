@@ -51,8 +51,8 @@ struct Options {
                                                                         SiteId) { return false; };
   // May a local round cover several sequence numbers? Once true, it stays true.
   std::function<bool()> aggregates = [] { return false; };
-  // Global view 0 orders one empty batch before anything else. A leader site that loses its disks
-  // before others have heard of it starts anew, and must then sign the same first Proposal.
+  // Sequence number 1 is an empty batch in every view, and a server promises nothing else until it
+  // is ordered. A site that loses its disks before others have heard of it can thus start anew.
   bool opens_with_empty_batch = false;
 };
 

@@ -163,7 +163,7 @@ void GlobalViewChange::on_request(ServerIndex from, const Message& message) {
 }
 
 void GlobalViewChange::report() {
-  if (!state_due_ || !aru_message_) return;
+  if (!state_due_ || !aru_message_ || context_.is_opening()) return;
   if (context_.history.aru() < aru_message_->body.aru_message().aru()) return;
   state_due_ = false;
   context_.send({{context_.options.self.site, context_.representative()}}, global_state(context_),

@@ -122,6 +122,7 @@ TEST_P(LiarSwarms, TheyCannotMakeItWrongNorStopIt) {
     options.servers = GetParam().servers;
     options.faults = GetParam().faults;
     options.seed = seed;
+    options.opens_with_empty_batch = seed % 2 == 0;
     std::mt19937_64 draw(seed);
     for (SiteId site = 0; site < options.sites; ++site) {
       while (std::count_if(options.liars.begin(), options.liars.end(),

@@ -199,7 +199,7 @@ void Reconciliation::give_views(ServerId to, const proto::Standing& standing) {
 void Reconciliation::on_ordered(const Message& message) {
   const SiteWordPtr& proposal = message.sites.front();
   const Sequence n = proposal->body.proposal().sequence();
-  context_.proposed_in = std::max(context_.proposed_in, proposal->body.proposal().global_view());
+  context_.note_proposal(proposal->body.proposal());
   if (context_.history.ordered(n) && context_.history.batch(n, digest_of(*proposal))) {
     return ask_for_more(message.from);  // another server of the site was quicker
   }

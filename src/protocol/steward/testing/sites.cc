@@ -171,6 +171,8 @@ void Sites::execute(ServerId server, const agreement::Commit& commit) {
   Node& one = node(server);
   if (correct(server)) {
     EXPECT_EQ(commit.sequence, one.executed + 1) << to_string(server);
+    EXPECT_TRUE(!options_.opens_with_empty_batch || commit.sequence > 1 ||
+                commit.batch->items.empty());
     const auto [at, fresh] = chosen_.emplace(commit.sequence, commit.batch->digest);
     EXPECT_TRUE(fresh || at->second == commit.batch->digest)
         << to_string(server) << " executes another batch at " << commit.sequence;

@@ -11,6 +11,7 @@
 #include "protocol/steward/rounds.h"
 #include "server/ordering/core_effects.h"
 #include "server/ordering/promises.h"
+#include "server/ordering/recovery/epoch_recovery.h"
 
 namespace steward::ordering {
 namespace {
@@ -46,8 +47,7 @@ Status BatchExecutor::open(const std::vector<agreement::Record>& log) {
     return transit.is_on_its_way(batch, to);
   };
   options.aggregates = [this] { return aggregates(); };
-  options.opens_with_empty_batch = config.epoch_recovery && config.sites.size() > 1 &&
-                                   Rules(epoch_.keys->rules).has(Feature::kEpochRecovery);
+  options.opens_with_empty_batch = has_epoch_recovery(epoch_);
   auto core = hierarchy::open_core(options, log, state_.checkpoints.stored().sequence);
   if (!core) return core.error();
   core_ = std::move(*core);

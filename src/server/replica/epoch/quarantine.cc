@@ -8,6 +8,7 @@
 
 #include "common/probe.h"
 #include "server/ordering/operator_commands.h"
+#include "server/ordering/recovery/epoch_recovery.h"
 
 namespace steward::replica {
 namespace {
@@ -25,8 +26,7 @@ const char* why_silent(wire::QuarantineReason reason) {
 }  // namespace
 
 bool Quarantine::is_enabled() const {
-  return epoch_.cluster.epoch_recovery && Rules(epoch_.keys->rules).has(Feature::kEpochRecovery) &&
-         epoch_.cluster.sites.size() > 1 && !epoch_.site().is_executor(epoch_.self.server);
+  return ordering::has_epoch_recovery(epoch_) && !epoch_.site().is_executor(epoch_.self.server);
 }
 
 // A process declares its restore only once, or a new epoch would undo what it has found out since.
