@@ -13,6 +13,7 @@
 #include "sim/exemptions.h"
 #include "sim/faults/initial_damage.h"
 #include "sim/faults/lost_site.h"
+#include "sim/faults/missed_installation.h"
 #include "sim/swarm.h"
 #include "sim/workloads/bulk_writers.h"
 
@@ -74,6 +75,10 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
   if (lost && !demand_vote_of_site(world, *lost, bound)) return;
   if (drawn.misses_renewal && !demand_missed_shares(world, bound)) return;
   if (drawn.loses_voter && !demand_stable_checkpoint(world, *drawn.loses_voter, bound)) return;
+  if (drawn.misses_installation &&
+      !demand_vote_after_installation(world, *drawn.misses_installation, bound)) {
+    return;
+  }
   if (drawn.initial_damage && !demand_repair_after_change(world, *drawn.initial_damage, bound)) {
     return;
   }

@@ -125,6 +125,7 @@ class MechanismDraw {
     }
     draw_epoch_recovery();
     draw_checkpoint_ambush();
+    draw_missed_installation();
     draw_large_state();
     draw_fast_links();
     draw_messages();
@@ -238,6 +239,22 @@ class MechanismDraw {
                              exemptions::knows_roles(options_.reconfigure);
     if (is_possible && chosen("a peer is lost just before its checkpoint vote", 3)) {
       run_.loses_voter = roles;
+    }
+  }
+
+  // With longer intervals, the site could fetch the batches that it has missed.
+  void draw_missed_installation() {
+    const ClusterConfig& config = run_.config;
+    random_ = Random(options_.world.seed ^ 0x1257a11ULL);
+    const ServerId server = some_server();
+    const SiteConfig& site = config.sites[server.site];
+    const bool is_possible = config.wide != WideProtocol::kSteward && config.site_faults > 0 &&
+                             config.ordering.wide_checkpoint_interval <= 4 &&
+                             site.protocol == LocalProtocol::kPbft && site.faults > 0 &&
+                             options_.faults.ambushes && has_room_for_fault() &&
+                             exemptions::knows_roles(options_.reconfigure);
+    if (is_possible && chosen("a server misses its site's installation of a state", 4)) {
+      run_.misses_installation = server;
     }
   }
 

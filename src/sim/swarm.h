@@ -32,6 +32,7 @@ struct DrawnRun {
   std::optional<Random> pace = {};          // The run ends with the phase of checks/pace_bound.h.
   std::optional<Duration> bulk_pause = {};  // It has the load of workloads/bulk_writers.h too.
   std::optional<Duration> burst = {};       // Those writers fill the window once, at this time.
+  std::optional<ServerId> misses_installation = {};  // once the cluster has come to rest
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);
