@@ -168,11 +168,32 @@ void Forwarder::send_ack(SiteId site, const LogicalMachine& machine, const Thres
   const Bytes* signature = signing.signature(ack->batch);
   if (signature == nullptr) {
     actions.wanted.push_back(ack->batch);
-    return;
+    return send_kept_ack(site, machine, signing, state, actions);
   }
   const Link& link = machine.links().at(site);
   actions.sends.push_back({ServerId{site, current(site, link).peer}, alone(*ack, *signature)});
   state.ack_sent = ack->batch;
+}
+
+// While signing lags behind execution, the machine replaces each acknowledgement before it is
+// signed. Once the forwarder has skipped one, it therefore keeps the next until it can send it.
+void Forwarder::send_kept_ack(SiteId site, const LogicalMachine& machine,
+                              const ThresholdSign& signing, Outgoing& state,
+                              ForwarderActions& actions) {
+  std::optional<OutMessage>& kept = state.kept_ack;
+  // The site signs no replaced acknowledgement that is older than all its queued messages.
+  if (kept && (kept->batch <= state.ack_sent || kept->batch < machine.first_needed_batch())) {
+    kept.reset();
+  }
+  if (const Bytes* signature = kept ? signing.signature(kept->batch) : nullptr) {
+    probe<"forwarder sends an acknowledgement that a newer one has replaced">();
+    const ServerId peer{site, current(site, machine.links().at(site)).peer};
+    actions.sends.push_back({peer, alone(*kept, *signature)});
+    state.ack_sent = kept->batch;
+    kept = machine.latest_ack();
+  }
+  const BatchNumber before = std::exchange(state.ack_awaited, machine.latest_ack()->batch);
+  if (!kept && before > state.ack_sent && before < state.ack_awaited) kept = machine.latest_ack();
 }
 
 void Forwarder::repeat_ack(ServerId to, const LogicalMachine& machine, const ThresholdSign& signing,

@@ -99,7 +99,9 @@ class Forwarder {
     std::uint64_t repeats_up_to = 0;  // the receiver may still have these in its queues
     std::uint64_t doubted_up_to = 0;  // These were in flight when a timeout came.
     std::size_t window_bytes = 0;
-    BatchNumber ack_sent = 0;  // signing batch of the last acknowledgement sent
+    BatchNumber ack_sent = 0;     // signing batch of the last acknowledgement sent
+    BatchNumber ack_awaited = 0;  // and of the last one that lacked its signature
+    std::optional<OutMessage> kept_ack;
   };
 
   void follow_acknowledgements(const Link& link, Outgoing& state) const;
@@ -109,6 +111,8 @@ class Forwarder {
                      Outgoing& state, ForwarderActions& actions);
   void send_ack(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
                 Outgoing& state, ForwarderActions& actions);
+  void send_kept_ack(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
+                     Outgoing& state, ForwarderActions& actions);
   void set_timer(SiteId site, const Link& link, Outgoing& state, ForwarderActions& actions);
   wire::SiteData alone(const OutMessage& ack, const Bytes& signature) const;
   wire::SiteData data_for(const OutMessage& message, const Bytes& signature) const;

@@ -139,6 +139,22 @@ TEST(Forwarder, OnlyTheForwarderOfTheVirtualLinkSends) {
   }
 }
 
+TEST(Forwarder, AcknowledgesAlthoughSigningAlwaysLags) {
+  Sending site(0);
+  site.propose();
+  site.sign = false;
+  site.receive(true);
+  int sent = acknowledgements(site.pump());
+  for (int i = 0; i < 10; ++i) {
+    const BatchNumber replaced = site.machine.latest_ack()->batch;
+    site.receive(true);
+    sent += acknowledgements(site.pump());
+    site.make_signature(replaced);
+    sent += acknowledgements(site.pump());
+  }
+  EXPECT_EQ(sent, 9);
+}
+
 TEST(Forwarder, SendsEachMessageOnceInOrder) {
   Sending site(0);
   site.propose();
