@@ -22,7 +22,7 @@ steward_library(sim
     checks/collection_check.cc checks/naive_collection.cc checks/naive_members.cc
     workloads/collection_commands.cc workloads/collection_site.cc workloads/collection_users.cc
     workloads/queue_consumer.cc
-    faults/missed_installation.cc
+    faults/missed_installation.cc drawn_limits.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_test(sim

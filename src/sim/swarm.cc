@@ -5,6 +5,7 @@
 
 #include "common/features.h"
 #include "crypto/sha256.h"
+#include "sim/drawn_limits.h"
 #include "sim/exemptions.h"
 #include "sim/workloads/bulk_writers.h"
 
@@ -15,65 +16,7 @@ constexpr std::size_t kMostChangeBytes = 16 << 10;     // of a simulated operato
 constexpr std::size_t kRoomForRestoreStep = 12 << 10;  // Admission wants twice its size.
 
 constexpr std::int64_t kLargeStateOdds = 10;
-constexpr std::uint64_t kFullLoad = 32;  // one run in so many
-constexpr Duration kShortestThought{10'000};
-constexpr Duration kLongestThought{200'000};
-constexpr Duration kShortestPatience{200'000};
-constexpr Duration kLongestWay{10'000};  // between servers of a site
-constexpr Duration kNearestSites{1'000};
-constexpr Duration kShortestLongOutage = 8s;    // The longest lasts eight times as long.
-constexpr std::uint32_t kSmallestBatch = 512;   // bytes
-constexpr std::uint32_t kShortestInterval = 4;  // sequences between checkpoints
-
-// Messages for one update, as so many times those of a site of four: the more, the less often users
-// ask, so that runs of all clusters take about as long.
-std::int64_t weight(const ClusterConfig& config) {
-  std::size_t pairs = 0;
-  for (const SiteConfig& site : config.sites) {
-    const bool lies = site.protocol == LocalProtocol::kPbft;
-    pairs += site.servers.size() * (lies ? site.servers.size() : 1) + site.executors.size();
-  }
-  return 1 + static_cast<std::int64_t>(pairs / 16);
-}
-
-WorldOptions with_drawn_load(const ClusterConfig& config, const RunOptions& options) {
-  WorldOptions world = options.world;
-  Random random(options.world.seed ^ 0x10adULL);
-  world.workload.users = 1 + static_cast<std::uint32_t>(random.below(world.workload.users));
-  // Some runs as fast as it goes.
-  if (random.below(kFullLoad) == 0) return world;
-  world.workload.think = random.between(kShortestThought, kLongestThought) * weight(config);
-  return world;
-}
-
-// The time-outs of Steward are multiples of T1, which is three round trips and what the sites take
-// meanwhile. Where sites are near, leader sites change several times in a run.
-void draw_distance(ClusterConfig& config, Random& random) {
-  Duration& wide = config.topology.wide.latency;
-  wide = random.between(std::min(wide, kNearestSites), wide);
-  const Duration shortest = 6 * longest_latency(config) + 16 * config.topology.local.latency + 20ms;
-  config.timeouts.view_change = random.between(shortest, 2 * shortest);
-}
-
-// Most runs have short windows, little patience and longer ways, so that checkpoints, snapshots and
-// new leaders come often in the little that a run orders, and find much of it under way.
-ClusterConfig with_drawn_limits(ClusterConfig config, const RunOptions& options) {
-  Random random(options.world.seed ^ 0x817d0ULL);
-  OrderingConfig& ordering = config.ordering;
-  if (random.below(4) == 0) return config;
-  const std::uint32_t interval = kShortestInterval << random.below(5);
-  const std::uint32_t window = 1 + static_cast<std::uint32_t>(random.below(ordering.local_window));
-  ordering.checkpoint_interval = std::min(ordering.checkpoint_interval, interval);
-  ordering.local_window = window;
-  // A full window takes batches that are full.
-  ordering.max_batch_bytes = std::min(ordering.max_batch_bytes, kSmallestBatch << random.below(7));
-  Duration& patience = config.timeouts.view_change;
-  patience = random.between(std::min(patience, kShortestPatience), patience);
-  Duration& latency = config.topology.local.latency;
-  latency = random.between(latency, std::max(latency, kLongestWay));
-  if (config.wide == WideProtocol::kSteward) draw_distance(config, random);
-  return config;
-}
+constexpr Duration kShortestLongOutage = 8s;  // The longest lasts eight times as long.
 
 // Draws from the seed and the name of what is drawn.
 class MechanismDraw {
@@ -125,8 +68,8 @@ class MechanismDraw {
     }
     draw_epoch_recovery();
     draw_checkpoint_ambush();
-    draw_missed_installation();
     draw_large_state();
+    draw_missed_installation();
     draw_fast_links();
     draw_messages();
     draw_collections();
@@ -417,7 +360,8 @@ class MechanismDraw {
   // few.
   void draw_large_state() {
     ClusterConfig& config = run_.config;
-    const auto one_in = static_cast<std::uint64_t>(kLargeStateOdds * (1 + weight(config)));
+    const auto one_in =
+        static_cast<std::uint64_t>(kLargeStateOdds * (1 + weight_of_update(config)));
     if (config.site_faults == 0 || !options_.faults.storms ||
         !chosen("a site returns to a large state", one_in)) {
       return;

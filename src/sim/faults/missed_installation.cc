@@ -32,6 +32,7 @@ void run_until_counted(World& world, ServerId server, std::string_view name) {
   while (count() <= before && world.now() < end) world.run_for(kBetweenLooksAtCounter);
 }
 
+// This replaces the filter of the ambushes, which have all been lifted by now.
 void withhold_wide_state(World& world, ServerId server) {
   world.network().lose([server](ServerId from, ServerId /*to*/, const Bytes& frame) {
     wire::Envelope envelope;
