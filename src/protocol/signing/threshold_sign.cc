@@ -315,7 +315,7 @@ void ThresholdSign::retry(SigningActions& actions) {
   };
   std::size_t left = 0;
   for (const auto& [id, entry] : entries_) {
-    if (!entry.statement || !entry.signature.empty() || entry.combining) continue;
+    if (!entry.statement || !entry.signature.empty()) continue;
     if (entry.wanted) {
       left = kRequestedAhead;
     } else if (left > 0 && std::ranges::count_if(entry.shares, is_usable) < options_.threshold) {

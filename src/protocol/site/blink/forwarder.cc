@@ -15,6 +15,8 @@ constexpr std::size_t kMinWindowBytes = 64 << 10;
 constexpr std::size_t kBytesIfRateIsUnknown = 8 << 20;
 constexpr std::size_t kMaxDataBytes = 1 << 20;  // leaves in one SiteData
 constexpr Duration kAckRepeat = 100ms;
+// Restarted peers never sign a replaced acknowledgement, so the wait for one has a limit.
+constexpr BatchNumber kBatchesToKeepAck = 64;
 // After more failed virtual links in a row, the receiver is more likely to be slow or away.
 constexpr std::uint64_t kUsualFailures = 2;
 
@@ -182,7 +184,8 @@ void Forwarder::send_kept_ack(SiteId site, const LogicalMachine& machine,
                               ForwarderActions& actions) {
   std::optional<OutMessage>& kept = state.kept_ack;
   // The site signs no replaced acknowledgement that is older than all its queued messages.
-  if (kept && (kept->batch <= state.ack_sent || kept->batch < machine.first_needed_batch())) {
+  if (kept && (kept->batch <= state.ack_sent || kept->batch < machine.first_needed_batch() ||
+               kept->batch + kBatchesToKeepAck < machine.executed())) {
     kept.reset();
   }
   if (const Bytes* signature = kept ? signing.signature(kept->batch) : nullptr) {
