@@ -208,7 +208,8 @@ inline bool joining_server_may_be_absent(const ClusterConfig& config, bool site_
   return config.epoch_recovery && !site_has_faulty_server;
 }
 
-// The roles of a lost voter and of a slow holder name the servers of the first configuration.
+// A lost voter, a slow holder and a server that misses an installation are named in the first
+// configuration.
 inline bool knows_roles(bool draws_changes) { return !draws_changes; }
 
 // A follower of the message log may stall for 25 s, and an abandoned one lapses after about 20 s.

@@ -67,6 +67,15 @@ bool may_readmit(const World& world) {
   return false;
 }
 
+// A server keeps its disk if its site could not tolerate the loss.
+void demand_recovery_in_last_epoch(World& world, const std::vector<ServerId>& wiped,
+                                   Duration bound) {
+  if (wiped.empty() || world.chain().current().number == 0) return;
+  for (const ServerId server : wiped) world.inject(LoseDisk{server, LoseDisk::How::kWiped});
+  world.heal();
+  (void)world.settle(bound);
+}
+
 // What a seed may demand of a cluster that is healed.
 void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration settle) {
   if (drawn.loses_share) demand_share_recovery(world, *drawn.loses_share, bound);
@@ -83,7 +92,9 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
     return;
   }
   if (drawn.misses_changes) demand_catching_up(world, *drawn.misses_changes, bound);
-  if (drawn.pace && world.checker().violations().empty()) demand_pace(world, *drawn.pace);
+  if (!world.checker().violations().empty()) return;
+  demand_recovery_in_last_epoch(world, drawn.wiped_in_last_epoch, bound);
+  if (drawn.pace) demand_pace(world, *drawn.pace);
 }
 
 }  // namespace

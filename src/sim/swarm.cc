@@ -408,7 +408,8 @@ class MechanismDraw {
       run_.episodes.push_back(
           {stop, start, false, LoseDisk{server, LoseDisk::How::kRolledBack, true}});
     }
-    // Only a disk that is lost after a change can take a chain file with it.
+    // Only a disk that is lost after a change can take a chain file with it. A change under
+    // attack often ends after the faults, so the same disks are lost again at the end of the run.
     if (options_.reconfigure && options_.faults.lost_disks &&
         chosen("each site loses a disk late", 2)) {
       const Duration stop = options_.duration * 9 / 10;
@@ -418,6 +419,7 @@ class MechanismDraw {
             static_cast<ServerIndex>(random_.below(run_.config.sites[site].members()));
         run_.episodes.push_back(
             {stop, start, false, LoseDisk{{site, server}, LoseDisk::How::kWiped}});
+        run_.wiped_in_last_epoch.push_back({site, server});
       }
     }
     if (options_.reconfigure && options_.faults.rot && chosen("a quiet epoch is damaged", 3)) {

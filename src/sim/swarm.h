@@ -33,6 +33,7 @@ struct DrawnRun {
   std::optional<Duration> bulk_pause = {};  // It has the load of workloads/bulk_writers.h too.
   std::optional<Duration> burst = {};       // Those writers fill the window once, at this time.
   std::optional<ServerId> misses_installation = {};  // once the cluster has come to rest
+  std::vector<ServerId> wiped_in_last_epoch = {};    // likewise
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);
