@@ -57,6 +57,13 @@ inline bool cluster_tolerates_site_loss(const ClusterConfig& config, std::size_t
   return byzantine_sites < config.site_faults && !is_another_lost;
 }
 
+// Bounds f and F: if one server loses its key share while another still recovers, their site cannot
+// sign and counts among the F. The Steward protocol needs a majority of sites to recover the share,
+// so this loss waits for the other server if the run has lost another site.
+inline bool share_loss_waits_for_site(const ClusterConfig& config, bool is_another_lost) {
+  return config.wide == WideProtocol::kSteward && is_another_lost;
+}
+
 // Bound F: what a site takes from its links and acknowledges is not checked between the loss of its
 // memory and its next vote.
 inline bool links_are_checked(bool has_voted_since_any_loss) { return has_voted_since_any_loss; }

@@ -67,6 +67,14 @@ bool may_readmit(const World& world) {
   return false;
 }
 
+void lose_share_within_bounds(World& world, ServerId server, Duration bound) {
+  const std::optional<SiteId> lost = world.disk_faults().lost_site();
+  const bool waits = exemptions::share_loss_waits_for_site(world.chain().current().config,
+                                                           lost && lost != server.site);
+  if (waits && !demand_votes_in(world, server.site, bound)) return;
+  demand_share_recovery(world, server, bound);
+}
+
 // A server keeps its disk if its site could not tolerate the loss.
 void demand_recovery_in_last_epoch(World& world, const std::vector<ServerId>& wiped,
                                    Duration bound) {
@@ -78,7 +86,7 @@ void demand_recovery_in_last_epoch(World& world, const std::vector<ServerId>& wi
 
 // What a seed may demand of a cluster that is healed.
 void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration settle) {
-  if (drawn.loses_share) demand_share_recovery(world, *drawn.loses_share, bound);
+  if (drawn.loses_share) lose_share_within_bounds(world, *drawn.loses_share, bound);
   if (!world.settle(settle)) return;
   const std::optional<SiteId> lost = world.disk_faults().lost_site();
   if (lost && !demand_vote_of_site(world, *lost, bound)) return;
