@@ -210,13 +210,14 @@ std::vector<std::string> find_twins(const epochs::Epoch& epoch, const Statuses& 
   return problems;
 }
 
-// Servers that have another cluster file than most others. Of two halves each is told of.
-std::vector<std::string> find_different(const epochs::Epoch& epoch, const Statuses& statuses) {
-  struct Opinions {
-    std::set<ServerId> different;
-    std::map<std::string, std::size_t> settings;  // by how many
-    std::size_t equal = 1;                        // with itself
-  };
+// What the peers of one server say about its cluster file.
+struct Opinions {
+  std::set<ServerId> different;
+  std::map<std::string, std::size_t> settings;  // by how many
+  std::size_t equal = 1;                        // with itself
+};
+
+std::map<ServerId, Opinions> collect_opinions(const Statuses& statuses) {
   std::map<ServerId, Opinions> opinions;
   for (const auto& [id, status] : statuses) {
     for (const wire::PeerStatus& peer : status.peers()) {
@@ -230,8 +231,13 @@ std::vector<std::string> find_different(const epochs::Epoch& epoch, const Status
       for (const std::string& name : names) ++of_peer.settings[name];
     }
   }
+  return opinions;
+}
+
+// Servers that have another cluster file than most others. Of two halves each is told of.
+std::vector<std::string> find_different(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::vector<std::string> problems;
-  for (const auto& [id, one] : opinions) {
+  for (const auto& [id, one] : collect_opinions(statuses)) {
     if (one.different.size() < one.equal || !include_correct(epoch.config, one.different)) continue;
     std::vector<std::string> names;
     for (const auto& [name, times] : one.settings) {
@@ -355,6 +361,17 @@ void add_spare(const SiteConfig& site, std::size_t servers, std::int64_t executo
   add(static_cast<std::uint64_t>(executors), site.name + "'s executors");
 }
 
+std::string describe_lost_quorum(const SiteConfig& site, const std::set<ServerId>& absent,
+                                 bool is_replaced) {
+  const auto absent_voters = static_cast<std::size_t>(std::ranges::count_if(
+      absent, [&site](ServerId id) { return id.server < site.quorums().peers; }));
+  const bool quorum_answers = site.servers.size() - absent_voters >= site.quorums().quorum();
+  return fmt::format("site {} cannot order updates: too few {}{}{}", site.name,
+                     site.has_executors() ? "trusted nodes" : "servers",
+                     quorum_answers ? " that vote, sign and hear each other" : "",
+                     is_replaced ? "; it leads, and another takes over" : "");
+}
+
 // Sites that cannot order updates, or not with all of their servers.
 std::vector<std::string> judge_sites(const epochs::Epoch& epoch, const Statuses& statuses,
                                      const Reach& reach, Spare& spare) {
@@ -370,17 +387,9 @@ std::vector<std::string> judge_sites(const epochs::Epoch& epoch, const Statuses&
     }
     const std::size_t able = reach.able(site).size();
     const std::size_t quorum = one.quorums().quorum();
-    const char* const after =
-        leads == site && !reach.able_sites().empty() ? "; it leads, and another takes over" : "";
+    const bool is_replaced = leads == site && !reach.able_sites().empty();
     if (able == 0) {
-      const std::size_t answering =
-          one.servers.size() -
-          static_cast<std::size_t>(
-              std::distance(absent.begin(), absent.lower_bound({site, one.quorums().peers})));
-      problems.push_back(
-          fmt::format("site {} cannot order updates: too few {}{}{}", one.name,
-                      one.has_executors() ? "trusted nodes" : "servers",
-                      answering < quorum ? "" : " that vote, sign and hear each other", after));
+      problems.push_back(describe_lost_quorum(one, absent, is_replaced));
       continue;
     }
     if (reach.spare_executors(site) < 0) {
@@ -397,12 +406,10 @@ std::vector<std::string> judge_sites(const epochs::Epoch& epoch, const Statuses&
     if (!leader_lives(epoch, statuses, site)) {
       problems.push_back(fmt::format("site {}: its leader is gone, another takes over", one.name));
     }
-    if (!reach.able_sites().contains(site)) {
-      if (leads == site && !reach.able_sites().empty()) {
-        problems.push_back(fmt::format("site {} leads, and another takes over", one.name));
-      }
-    } else {
+    if (reach.able_sites().contains(site)) {
       add_spare(one, able - quorum, reach.spare_executors(site), spare);
+    } else if (is_replaced) {
+      problems.push_back(fmt::format("site {} leads, and another takes over", one.name));
     }
   }
   return problems;

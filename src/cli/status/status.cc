@@ -201,6 +201,20 @@ nlohmann::json evidence_of(const epochs::Epoch& epoch, const wire::StatusReply& 
   return all;
 }
 
+nlohmann::json graph_json(const wire::GraphStatus& graph) {
+  return {{"updates", graph.updates()},
+          {"suspect", graph.suspect()},
+          {"corrupt", graph.corrupt()},
+          {"exposed", graph.exposed()},
+          {"marks", graph.marks()},
+          {"start_epoch", graph.start_epoch()},
+          {"start", graph.start()},
+          {"clients_out_of_names", graph.clients_out_of_names()},
+          {"clients_out_of_history", graph.clients_out_of_history()},
+          {"updates_before_history", graph.updates_before_history()},
+          {"digest", to_hex(graph.digest())}};
+}
+
 nlohmann::json to_json(const epochs::Epoch& epoch, const wire::StatusReply& status) {
   nlohmann::json out = {{"site", status.site()},
                         {"server", status.server()},
@@ -249,20 +263,7 @@ nlohmann::json to_json(const epochs::Epoch& epoch, const wire::StatusReply& stat
                      {"renewed_epoch", status.renewed_epoch()},
                      {"own_renewed_epoch", status.own_renewed_epoch()},
                      {"refresh", status.refresh_phase()}};
-  if (status.has_graph()) {
-    const wire::GraphStatus& graph = status.graph();
-    out["graph"] = {{"updates", graph.updates()},
-                    {"suspect", graph.suspect()},
-                    {"corrupt", graph.corrupt()},
-                    {"exposed", graph.exposed()},
-                    {"marks", graph.marks()},
-                    {"start_epoch", graph.start_epoch()},
-                    {"start", graph.start()},
-                    {"clients_out_of_names", graph.clients_out_of_names()},
-                    {"clients_out_of_history", graph.clients_out_of_history()},
-                    {"updates_before_history", graph.updates_before_history()},
-                    {"digest", to_hex(graph.digest())}};
-  }
+  if (status.has_graph()) out["graph"] = graph_json(status.graph());
   out["epoch"] = status.epoch();
   out["change_is_pending"] = status.change_is_pending();
   out["change_lacks_approval"] = status.change_lacks_approval();
