@@ -188,6 +188,7 @@ TEST_F(Reconfiguration, TheInitialStateOutlastsCheckpointsWithoutAState) {
   config.ordering.checkpoint_interval = 16;
   config.ordering.local_window = 8;
   WorldOptions options;
+  options.rules = 7;  // Under version 8, this run reaches no checkpoint before the state.
   options.workload = {.users = 60, .think = 20s, .spread = 800ms, .read_percent = 0};
   world_ = *World::make(config, options);
   world_->corrupt({{0, 0}}, std::make_unique<DelaysTheInitialState>());
@@ -206,6 +207,7 @@ TEST_F(Reconfiguration, TheInitialStateOutlastsCheckpointsWithoutAState) {
   };
   ASSERT_TRUE(within(
       5s, [&] { return has_state(1) && has_state(2); }, 1ms));
+  ASSERT_GT(world_->machine({0, 1}).server().status().local_stable(), 0U);
   world_->run_for(3ms);
   world_->inject(Crash{{0, 0}});
   world_->inject(Restart{{0, 3}});

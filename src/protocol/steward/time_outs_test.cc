@@ -91,5 +91,17 @@ TEST_F(TimeOutsTest, RunWhileWorkIsKnownAndBeginAnewWithProgress) {
   EXPECT_EQ(follow(TimeOuts::kLocal), time_outs_.t1()) << "another site leads";
 }
 
+TEST_F(TimeOutsTest, OnlyWhatTheRepresentativeBringsRestartsItsTimer) {
+  context_.views.now.global = 1;
+  context_.work_expected = true;
+  ASSERT_EQ(follow(TimeOuts::kLocal), time_outs_.t1());
+  context_.history.skip_to(5);
+  time_outs_.on_progress();
+  EXPECT_EQ(follow(TimeOuts::kLocal), std::nullopt);
+  context_.brought = 5;
+  time_outs_.on_progress();
+  EXPECT_EQ(follow(TimeOuts::kLocal), time_outs_.t1());
+}
+
 }  // namespace
 }  // namespace steward::hierarchy

@@ -88,5 +88,15 @@ TEST_F(SiteRecoveryTest, AnswersAPeerOnlyWhenItIsSureItself) {
             5U);
 }
 
+TEST_F(SiteRecoveryTest, DoesNotGiveUpOnASiteWhoseAnswerWaitsForTheLeader) {
+  execute({site::testing::event_of_timeout(site::timer_of(site::SiteVote::kStart), 1, {0, 2, 3})});
+  ASSERT_TRUE(machine_.memory().closed(1));
+  start_wait_.declare_gone(1);
+  start_wait_.declare_gone(2);
+  ASSERT_TRUE(recovery_.may_give_up_on_sites());
+  ASSERT_TRUE(queue_.add_site_data(std::make_shared<wire::SiteData>(acknowledgement_of_site_1(0))));
+  EXPECT_FALSE(recovery_.may_give_up_on_sites());
+}
+
 }  // namespace
 }  // namespace steward::ordering

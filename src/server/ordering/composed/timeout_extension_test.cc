@@ -33,5 +33,17 @@ TEST_F(TimeoutExtensionTest, ALinkGetsTimeForItsLargeMessagesOnlyUntilTheFirstVo
   EXPECT_EQ(extension(step::TimerClass::kLogicalMachine, kTimer), 0ms);
 }
 
+TEST_F(TimeoutExtensionTest, ASlowLinkDoesNotDelayTheVotesAgainstAnother) {
+  constexpr site::LmTimerId kTimer = site::kLinkTimer | 2;
+  execute({site::testing::event_of_update(update(1).encoded)});
+  sender_.flush_all();
+  sender_.on_timer({step::TimerClass::kRetransmit, 1});
+  execute({site::testing::event(acknowledgement_of_site_1(1))});
+  sender_.flush_all();
+  ASSERT_GT(sender_.extra_delay(), 0ms);
+  votes_.on_vote(epoch_.self, {kTimer, votes_.generation_of(kTimer).value(), "proof"});
+  EXPECT_EQ(extension(step::TimerClass::kLogicalMachine, kTimer), 0ms);
+}
+
 }  // namespace
 }  // namespace steward::ordering

@@ -31,6 +31,19 @@ class ComposedPartTest : public PartTest {
     return data;
   }
 
+  // The first acknowledgement of site 1, for so many messages.
+  static wire::SiteData acknowledgement_of_site_1(std::uint64_t taken) {
+    wire::AckVector ack;
+    ack.set_number(1);
+    ack.add_links()->set_cumulative(taken);
+    wire::SiteData data;
+    data.set_site(1);
+    wire::Leaf& leaf = *data.add_leaves();
+    leaf.set_type(wire::LEAF_ACK);
+    leaf.set_body(ack.SerializeAsString());
+    return data;
+  }
+
   void enqueue(const verify::CheckedUpdate& one) {
     ASSERT_TRUE(queue_.add_update(key_of(one), one.encoded));
   }
