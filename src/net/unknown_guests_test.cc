@@ -27,8 +27,9 @@ class UnknownGuests : public ::testing::Test {
   Asker& guest(char name, bool is_guest = true) {
     if (!server_) server_.emplace(options_);
     return *askers_.emplace_back(std::make_unique<Asker>(
-        context_, Asker::Options{Bytes(kSeedBytes, name), is_guest, [](const Bytes&, Bytes) {},
-                                 [this](const Bytes&, const std::string&) { ++failures_; }}));
+        context_,
+        Asker::Options{Bytes(kSeedBytes, name), is_guest, [](const Bytes&, const Bytes&) {},
+                       [this](const Bytes&, const std::string&) { ++failures_; }}));
   }
   void ask(Asker& asker, std::size_t bytes = 10) {
     asker.ask(cluster_.directory.sites[0].servers[0], cluster_.config.sites[0].servers[0],

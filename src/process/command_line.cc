@@ -165,6 +165,7 @@ Option Verb::add_option_or(const std::string& name, std::string& value,
   const auto read = [&value, otherwise = std::move(otherwise)](const std::string& text) {
     value = text.empty() ? otherwise() : text;
   };
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): CLI11's option owns the function.
   return Option(app_->add_option_function<std::string>(name, read, help)->force_callback());
 }
 

@@ -237,6 +237,7 @@ class PaceCase : public WorldCase {
 
   std::vector<ServerId> in_each_site(ServerIndex index) const {
     std::vector<ServerId> servers;
+    servers.reserve(config_.sites.size());
     for (SiteId site = 0; site < config_.sites.size(); ++site) servers.push_back({site, index});
     return servers;
   }

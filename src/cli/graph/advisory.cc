@@ -61,7 +61,7 @@ bool can_be_name(std::string_view name) {
   if (parse_purl(name) || parse_checksum(name)) return true;
   return has_letter(name) && clean_name(name) == name && !name.ends_with('.') &&
          name.find("://") == kNowhere &&
-         !(name[0] == 'v' && is_plain_version(name) && name.find('.') != kNowhere) &&
+         (name[0] != 'v' || !is_plain_version(name) || name.find('.') == kNowhere) &&
          name.find_first_of("!$&*<=>?[\\]^{}\xc2\xe2\xef\xf0") == kNowhere;
 }
 

@@ -354,7 +354,8 @@ void add_bad_options(process::Verb verb, BadFlags& flags) {
 
 Result<std::vector<std::string>> read_list(const std::string& path) {
   const auto list = list_text(path);
-  if (!list) return list.error();
+  // The analyzer loses track of the variant's alternative, which error() checks.
+  if (!list) return list.error();  // NOLINT(clang-analyzer-core.uninitialized.Assign)
   std::vector<std::string> lines;
   for (std::string_view rest = *list; !rest.empty();) {
     const std::string_view line = without_comment(take_until(rest, '\n'));

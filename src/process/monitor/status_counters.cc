@@ -49,7 +49,7 @@ void add_counter(std::string_view module, const metrics::Counter& counter, const
 }  // namespace
 
 bool is_status_counter(std::string_view key) {
-  static const std::set<std::string_view> kKeys = [] {
+  static const std::set<std::string_view> known_keys = [] {
     std::set<std::string_view> keys;
     for (const auto& [module, metric] : declarations()) {
       if (const auto* counter = std::get_if<const metrics::Counter*>(&metric)) {
@@ -60,7 +60,7 @@ bool is_status_counter(std::string_view key) {
   }();
   for (const std::string_view prefix :
        {"", "local.", "wide.", "machine.", "hierarchy.", "server."}) {
-    if (key.starts_with(prefix) && kKeys.contains(key.substr(prefix.size()))) return true;
+    if (key.starts_with(prefix) && known_keys.contains(key.substr(prefix.size()))) return true;
   }
   return key.starts_with(kRejected);
 }

@@ -91,6 +91,7 @@ void UpdateForwarder::flush(Leaders leaders) {
 // The leader would drop what a convict passes on.
 ServerIndex UpdateForwarder::first_heard(SiteId site, ServerIndex from) const {
   const ServerIndex servers = epoch_.servers_of(site);
+  STEWARD_CHECK(servers > 0);
   for (ServerIndex i = 0; i < servers; ++i) {
     if (!avoided_.contains({site, (from + i) % servers})) return (from + i) % servers;
     probe<"update is forwarded past a convict">();
