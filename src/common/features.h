@@ -78,6 +78,12 @@ enum class Feature : std::uint8_t {
   kMessageLog,
   kCollections,
   kScriptLibraries,
+  kReturnedElements,
+  kChosenRestoreRules,
+  kCompleteSearches,
+  kOrdinaryScriptPrices,
+  kFairPatternQuota,
+  kAdoptionEndsNotifications,
   kCount,
 };
 
@@ -203,6 +209,17 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "Clients can publish and subscribe, and follow the changes of keys, in a replicated log."},
     {Feature::kCollections, 8, "The key-value store has hashes, sets, lists and sorted sets."},
     {Feature::kScriptLibraries, 8, "Scripts have the libraries `cjson` and `bit`."},
+    {Feature::kReturnedElements, 9,
+     "A gateway can return the elements of a blocking pop whose client has left, even to a full "
+     "store."},
+    {Feature::kChosenRestoreRules, 9,
+     "A restore keeps the access rules that the operator chooses."},
+    {Feature::kCompleteSearches, 9,
+     "A sender that predates permissions gets an error in place of a filtered SCAN or KEYS."},
+    {Feature::kOrdinaryScriptPrices, 9, "Scripts pay less for keys, appends and ordinary powers."},
+    {Feature::kFairPatternQuota, 9, "Ordinary patterns take less of the quota of subscriptions."},
+    {Feature::kAdoptionEndsNotifications, 9,
+     "An adoption ends the subscriptions to keyspace notifications."},
 }};
 
 // New clusters begin with these rules.
