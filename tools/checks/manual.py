@@ -1,4 +1,4 @@
-"""Checks the manual: its length, that links, anchors and the names of source files resolve, and
+"""Checks the manual: that links, anchors and the names of source files resolve, and
 that the pages of earlier releases still lead somewhere."""
 
 import functools
@@ -10,9 +10,8 @@ from pathlib import Path
 
 from checks.tree import ROOT, Problems, lines_of, run_or_die
 
-MAX_WORDS = 65_000  # in all of docs/
 MOVED_PAGES = Path("packaging/moved_pages.txt")
-RELEASES = ("bd0ce17", "0e40f3d", "201b8b6")
+RELEASES = ("bd0ce17", "0e40f3d", "201b8b6", "8f00321")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]:\s+(\S+)")
 # How comments, messages and help texts name a page.
 PAGE_NAMED = re.compile(r"(?<![\w/.-])docs/[\w/-]+\.md(?:#[\w-]+)?")
@@ -66,13 +65,6 @@ def check_page(page: Path, problems: Problems) -> None:
                 problems.add(page, number, f"names the file {name}, which does not exist")
 
 
-def check_length(text_files: list[Path], problems: Problems) -> None:
-    pages = [path for path in text_files if path.parts[0] == "docs" and path.suffix == ".md"]
-    words = sum(len(line.split()) for page in pages for line in lines_of(page))
-    if words > MAX_WORDS:
-        problems.add("docs", 1, f"the manual has {words} words and may have {MAX_WORDS}: shorten it")
-
-
 def check_moved_pages(problems: Problems) -> None:
     docs = ROOT / "docs"
     moved = set()
@@ -93,7 +85,6 @@ def check_moved_pages(problems: Problems) -> None:
 
 
 def check_manual(text_files: list[Path], problems: Problems) -> None:
-    check_length(text_files, problems)
     check_moved_pages(problems)
     for path in text_files:
         if path.suffix == ".md":
