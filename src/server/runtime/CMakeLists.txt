@@ -1,7 +1,7 @@
 steward_library(runtime
   SOURCES agreed_settings.cc chronicle.cc inbox.cc latency.cc protocol_loop.cc server_host.cc
     passages.cc standstill.cc store_claim.cc thread_team.cc operator_requests.cc telemetry.cc
-    counter_totals.cc
+    change_readiness.cc counter_totals.cc
     recovery_clock.cc old_clients.cc
     stuck_watch.cc
   DEPS steward_admission steward_storage steward_net steward_crypto steward_common Threads::Threads HEADERS net JOINED)

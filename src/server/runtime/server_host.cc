@@ -31,8 +31,6 @@ constexpr step::TimerId kPublishTimer = 4;
 constexpr Duration kPublishInterval = 1s;
 constexpr Duration kStopPoll = 100ms;
 constexpr Duration kPatienceWithDisk = 2s;
-// Checking a protected key share takes a while, and an operator asks ten times a second.
-constexpr Duration kReadinessHolds = 3s;
 
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
@@ -67,6 +65,7 @@ ServerHost::ServerHost(ServerHostOptions options)
                  options_.state_machine.get(), options_.folder),
       heavy_keys_(options_.config),
       old_clients_(options_.directory),
+      readiness_(options_.check_next),
       from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
       from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
                     verifying_clients_, loop_, kClientsTimer),
@@ -149,16 +148,15 @@ Status ServerHost::open_links() {
   };
   callbacks.on_client_open = [this](net::ClientConnectionId connection, const Bytes& key) {
     old_clients_.on_open(connection, key, steady_time());
-    const std::lock_guard lock(mutex_);
-    client_keys_.emplace(connection, key);
-    connections_[key].insert(connection);
+    connections_.on_open(connection, key);
   };
   callbacks.on_client_frame = [this](net::ClientConnectionId connection, const Bytes& key,
                                      Bytes frame) {
     on_client_frame(connection, key, std::move(frame));
   };
   callbacks.on_client_closed = [this](net::ClientConnectionId connection) {
-    on_client_closed(connection);
+    old_clients_.on_closed(connection);
+    connections_.on_closed(connection);
   };
   callbacks.on_answer = [this](const Bytes& member, Bytes frame) {
     on_answer(member, std::move(frame));
@@ -327,17 +325,6 @@ void ServerHost::on_answer(const Bytes& member, Bytes frame) {
       step(replica::Answered{member, std::move(reply)});
     });
   });
-}
-
-void ServerHost::on_client_closed(net::ClientConnectionId connection) {
-  old_clients_.on_closed(connection);
-  const std::lock_guard lock(mutex_);
-  const auto key = client_keys_.find(connection);
-  if (key == client_keys_.end()) return;
-  const auto connections = connections_.find(key->second);
-  connections->second.erase(connection);
-  if (connections->second.empty()) connections_.erase(connections);
-  client_keys_.erase(key);
 }
 
 // --- the protocol thread
@@ -546,28 +533,9 @@ void ServerHost::add_host_status(wire::StatusReply& status) {
   if (options_.is_frozen) status.set_silent("was started with --frozen");
 }
 
-// The server knows nothing of the files and addresses that the process will need.
-void ServerHost::check_readiness(wire::EpochReply& reply) {
-  const auto refuse = [&reply](const std::string& obstacle) {
-    reply.mutable_readiness()->clear_signature();
-    reply.mutable_readiness()->set_obstacle(obstacle);
-  };
-  // The share follows from the log, which the change erases.
-  if (!share_kept_)
-    return refuse(
-        "could not store its renewed key share: let it write its key folder, and restart it");
-  const wire::SignedChange& pending = reply.page().pending();
-  if (pending.change() == checked_change_ && steady_time() < checked_until_) return;
-  const auto proposal = options_.chain->read(pending);
-  const Status fits = proposal ? options_.check_next(*proposal->next) : proposal.error();
-  if (!fits) return refuse(fits.error().message);
-  checked_change_ = pending.change();
-  checked_until_ = steady_time() + kReadinessHolds;
-}
-
 void ServerHost::answer(step::ToClient answer, bool executed) {
   if (!answer.message.epoch_reply().readiness().signature().empty()) {
-    check_readiness(*answer.message.mutable_epoch_reply());
+    readiness_.check(*options_.chain, share_kept_, *answer.message.mutable_epoch_reply());
   }
   if (answer.message.has_status_reply()) add_host_status(*answer.message.mutable_status_reply());
   if (!answer.message.snapshot_reply().digest().empty()) {
@@ -582,11 +550,8 @@ void ServerHost::answer(step::ToClient answer, bool executed) {
     from_clients_.answered(key, executed);
     telemetry_.on_answer(key, executed);
   }
-  const std::lock_guard lock(mutex_);
   if (answer.connection != 0) return links_->send_client(answer.connection, frame);
-  const auto connections = connections_.find(answer.client);
-  if (connections == connections_.end()) return;
-  for (const auto connection : connections->second) links_->send_client(connection, frame);
+  connections_.send_to_all(answer.client, frame, *links_);
 }
 
 // A server whose disk has failed stops at once: whatever it said after that could not be kept.

@@ -10,11 +10,9 @@
 #include <array>
 #include <atomic>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "common/result.h"
@@ -24,6 +22,8 @@
 #include "server/replica/epoch/start_conditions.h"
 #include "server/replica/heavy_keys.h"
 #include "server/replica/server.h"
+#include "server/runtime/change_readiness.h"
+#include "server/runtime/client_connections.h"
 #include "server/runtime/inbox.h"
 #include "server/runtime/old_clients.h"
 #include "server/runtime/operator_requests.h"
@@ -110,7 +110,6 @@ class ServerHost {
   void on_server_frame(ServerId from, Bytes frame);
   void on_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame);
   void on_answer(const Bytes& member, Bytes frame);
-  void on_client_closed(net::ClientConnectionId connection);
   void verify_client_frame(net::ClientConnectionId connection, const Bytes& key, Bytes frame,
                            Inbox::Ticket ticket);
   void serve_operator(net::ClientConnectionId connection, const Bytes& key,
@@ -127,7 +126,6 @@ class ServerHost {
   // Likewise. The log writer calls `then` after it has sent the promises.
   void write(bool sync, std::vector<step::Outgoing> promises, std::function<void()> then = {});
   void store(step::Output& output, std::vector<step::Outgoing> promises);  // likewise
-  void check_readiness(wire::EpochReply& reply);                           // likewise
 
   void step(replica::Input input);                    // protocol thread
   void perform(step::Output output);                  // protocol thread
@@ -145,8 +143,6 @@ class ServerHost {
   ServerHostOptions options_;
   bool share_kept_ = true;  // the file holds the last `new_share`
   bool has_ended_ = false;  // The server must not be called again.
-  Bytes checked_change_;    // It has passed `check_next`.
-  Duration checked_until_{0};
   const wire::Domain domain_;
   const verify::Verifier verifier_;
   std::unique_ptr<replica::Server> server_;
@@ -154,6 +150,8 @@ class ServerHost {
   OperatorRequests operators_;
   replica::HeavyKeys heavy_keys_;
   OldClients old_clients_;
+  ChangeReadiness readiness_;
+  ClientConnections connections_;
   std::mutex unwritten_mutex_;     // It guards `unwritten_` until that is in the writer's queue.
   storage::WriteBatch unwritten_;  // that nothing waits for
   std::atomic<bool> has_saved_steps_ = false;  // Those before the stuck one are durable.
@@ -161,10 +159,6 @@ class ServerHost {
   Inbox from_clients_;
   std::array<std::atomic<bool>, limits::kMaxServersPerSite> sent_bad_vote_{};  // for the pool, then
   std::atomic<bool> failed_ = false;
-
-  mutable std::mutex mutex_;                                        // guards what follows
-  std::map<Bytes, std::set<net::ClientConnectionId>> connections_;  // by client key
-  std::map<net::ClientConnectionId, Bytes> client_keys_;
 
   std::unique_ptr<net::Links> links_;
   ThreadTeam team_;
