@@ -84,6 +84,7 @@ enum class Feature : std::uint8_t {
   kOrdinaryScriptPrices,
   kFairPatternQuota,
   kAdoptionEndsNotifications,
+  kSharedWatches,
   kCount,
 };
 
@@ -220,6 +221,7 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kFairPatternQuota, 9, "Ordinary patterns take less of the quota of subscriptions."},
     {Feature::kAdoptionEndsNotifications, 9,
      "An adoption ends the subscriptions to keyspace notifications."},
+    {Feature::kSharedWatches, 9, "The watches of a library client share one registration."},
 }};
 
 // New clusters begin with these rules.
