@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 
 #include "common/result.h"
 #include "service/kv/command_spec.h"
@@ -11,5 +12,14 @@ namespace steward::kv {
 // In milliseconds, of which 0 means no limit. `spec` blocks, and accepts the command. The message
 // of an error is the reply.
 Result<std::uint64_t> timeout_of(const CommandSpec& spec, const Command& command);
+
+// The following functions have the same conditions.
+
+// Whether the arguments other than the timeout are valid.
+bool has_valid_options(const CommandSpec& spec, const Command& command);
+// The keys from which the command may take elements.
+std::set<Bytes> sources_of(const CommandSpec& spec, const Command& command);
+// Whether a pop takes the tail of a list, or the highest scores.
+bool takes_upper_end(const CommandSpec& spec, const Command& command);
 
 }  // namespace steward::kv

@@ -85,7 +85,9 @@ bool CollectionCall::has_room() const {
     added -= static_cast<std::int64_t>(change.open->stored_bytes);
     if (!now.empty()) added += std::ssize(change.key) + std::ssize(now.head());
   }
-  return added <= 0 || map_.has_room(static_cast<std::uint64_t>(added));
+  if (added <= 0 || map_.has_room(static_cast<std::uint64_t>(added))) return true;
+  const auto [used, limit] = map_.memory();
+  return used + static_cast<std::uint64_t>(added) - limit <= call_.memory_reserve;
 }
 
 void CollectionCall::commit(Keyspace& map) const {

@@ -135,6 +135,17 @@ TEST_F(Collections, MaxmemoryRefusesOnlyWhatGrows) {
   EXPECT_EQ(call("SADD s member:1"), "1");
 }
 
+TEST_F(Collections, ReturnedElementsHaveABoundedReserveFromVersion9On) {
+  Request request = request_of_lines({"RPUSH l " + Bytes(500'000, 'x')});
+  request.set_returns_elements(true);
+  store_.set_memory_limit(1);
+  for (int i = 0; i < 70; ++i) send("gateway", request);
+  EXPECT_EQ(call("LLEN l"), "67");
+  store_ = new_store(Rules(8));
+  store_.set_memory_limit(1);
+  EXPECT_EQ(in_brief(send("gateway", request).values(0)), "OOM");
+}
+
 TEST_F(Collections, AWaiterHearsOnlyWhenItsKeyComesIntoBeing) {
   TestFollower waiter;
   const Follower::Handle handle = waiter.subscribe(Topic::KEY, "q");

@@ -52,6 +52,7 @@ struct Call {
   std::uint64_t ordinal = 0;            // It varies the random choices within a request.
   std::uint64_t collection_budget = 0;  // Beyond it, a command says kTooManyMembers.
   bool is_in_script = false;
+  std::uint64_t memory_reserve = 0;  // A collection may grow so many bytes beyond maxmemory.
 };
 using ReadHandler = void (*)(const Keyspace&, const Call&, Value& reply);
 using WriteHandler = void (*)(Keyspace&, const Call&, Value& reply);

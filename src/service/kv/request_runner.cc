@@ -27,6 +27,9 @@ constexpr std::uint64_t kMaxCollectionWork = 128'000'000;
 // A pipeline that is out of work goes on in another request if it has come one part in so many of
 // its way. Otherwise sending the rest again and again would cost more than the searches.
 constexpr int kMostPipelineParts = 32;
+// Producers can fill the room that a pop has freed before its elements return. Servers cannot check
+// that a request is a return, so they bound the excess. It is part of Feature::kReturnedElements.
+constexpr std::uint64_t kReserveForReturns = 32 << 20;
 
 // Kept free for each command of a transaction still to come, so that it can be told an error.
 constexpr std::size_t kReservePerCommand = 64;
@@ -160,6 +163,12 @@ class Runner {
     return work_ >= most || budget_.batch_is_spent ? 0 : kMaxCollectionWork;
   }
 
+  std::uint64_t memory_reserve() const {
+    const bool returns =
+        request_.returns_elements() && setting_.rules.has(Feature::kReturnedElements);
+    return returns ? kReserveForReturns : 0;
+  }
+
   // Returns false if the command draws on a budget that is spent. An invalid one has no `spec`.
   bool admit(const CommandSpec* spec) {
     is_metered_ = spec != nullptr && spec->is_metered;
@@ -181,13 +190,14 @@ class Runner {
     const std::size_t in_reservation = room_in_reservation();
     const Outcome too_large =
         in_reservation < in_result ? Outcome::kBeyondReservation : Outcome::kNoRoom;
-    const Call call{command,
-                    std::min(in_result, in_reservation),
-                    work_,
-                    budget_.search,
-                    setting_,
-                    ordinal_of(spec),
-                    collection_budget()};
+    const Call call{.command = command,
+                    .reply_budget = std::min(in_result, in_reservation),
+                    .work = work_,
+                    .search_budget = budget_.search,
+                    .setting = setting_,
+                    .ordinal = ordinal_of(spec),
+                    .collection_budget = collection_budget(),
+                    .memory_reserve = memory_reserve()};
     if (problem) {
       set_error(reply, *problem);
     } else if (const auto refusal = check_permit(*spec, command)) {
