@@ -11,9 +11,13 @@
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "common/result.h"
+#include "common/time.h"
 #include "wire/signals.h"
 
 namespace steward::connect {
+
+// A request fails if it has no answer after this time, unless its sender chooses another.
+inline constexpr Duration kRequestDeadline = 60s;
 
 // The agreed result and the sequence of the state that it came from.
 struct Answer {
@@ -31,6 +35,10 @@ class Backend {
   // Any number may be under way; their order among each other is open. After a failure the update
   // may or may not have been executed.
   virtual void submit(Bytes payload, bool packed, Callback done) = 0;
+  // It waits for the result however long that takes. A backend that has deadlines overrides it.
+  virtual void submit_without_deadline(Bytes payload, bool packed, Callback done) {
+    submit(std::move(payload), packed, std::move(done));
+  }
 
   // Answered from a state at or after `min_sequence`.
   virtual void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) = 0;

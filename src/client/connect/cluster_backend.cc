@@ -28,6 +28,8 @@ namespace steward::connect {
 namespace {
 
 constexpr std::size_t kMostHeldBytes = 4 << 20;  // of one server's answers
+// Such a request still has a timer, because give_up() ends requests through their timers.
+constexpr Duration kNoDeadline = std::chrono::years(100);
 
 Duration monotonic_time() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
@@ -47,6 +49,7 @@ client::Options client_options(const ClusterBackendOptions& options) {
   out.read_receipt = client::receipt_reader(options.config, options.site, options.directory);
   out.epoch_start = options.chain->current().initial_state().position();
   out.first_session = options.first_session;
+  out.max_outstanding += options.extra_requests;
   out.sessions_apart = std::random_device()();
   return out;
 }
@@ -81,10 +84,10 @@ class ClusterBackend::Impl {
   Status connect();
   void watch_later();
 
-  void submit(Bytes payload, bool packed, Callback done) {
+  void submit(Bytes payload, bool packed, Duration deadline, Callback done) {
     begin(updates_, std::move(done));
     client::Output out;
-    client_.submit(std::move(payload), last_token_, options_.deadline, out, packed);
+    client_.submit(std::move(payload), last_token_, deadline, out, packed);
     perform(std::move(out));
   }
 
@@ -485,7 +488,10 @@ ClusterBackend::ClusterBackend(std::unique_ptr<Impl> impl) : impl_(std::move(imp
 ClusterBackend::~ClusterBackend() = default;
 
 void ClusterBackend::submit(Bytes payload, bool packed, Callback done) {
-  impl_->submit(std::move(payload), packed, std::move(done));
+  impl_->submit(std::move(payload), packed, impl_->options().deadline, std::move(done));
+}
+void ClusterBackend::submit_without_deadline(Bytes payload, bool packed, Callback done) {
+  impl_->submit(std::move(payload), packed, kNoDeadline, std::move(done));
 }
 void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
   impl_->query(std::move(payload), packed, min_sequence, std::move(done));

@@ -30,7 +30,7 @@ struct ClusterBackendOptions {
   Bytes seed;                                    // the same key's, for TLS
   // For clusters below rules 3 (client::Options): a time in nanoseconds.
   std::uint64_t first_session = 1;
-  Duration deadline{60'000'000};  // after it a request fails
+  Duration deadline = kRequestDeadline;  // after it a request fails
   // `config` and `directory` are those of its last epoch. Without one, they are the first epoch.
   std::optional<epochs::Chain> chain = {};
   std::function<void(const epochs::Chain&)> on_new_epoch = {};  // optional
@@ -38,6 +38,7 @@ struct ClusterBackendOptions {
   // Optional. It is called once, when a verified link shows that the client's key is disabled.
   // `was_admitted` says whether enough servers had ever accepted this backend's connections.
   std::function<void(bool was_admitted)> on_disabled = {};
+  std::size_t extra_requests = 0;  // It is added to client::Options::max_outstanding.
 };
 
 class ClusterBackend : public Backend {
@@ -47,6 +48,7 @@ class ClusterBackend : public Backend {
   ~ClusterBackend() override;
 
   void submit(Bytes payload, bool packed, Callback done) override;
+  void submit_without_deadline(Bytes payload, bool packed, Callback done) override;
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
   void await_signal(wire::SignalWait wait, Callback done) override;
   bool takes_packs() override;
