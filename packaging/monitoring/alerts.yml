@@ -240,10 +240,11 @@ groups:
         annotations:
           summary: >-
             The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
-            has been stuck in one step for over a minute.
+            has been stuck in a step, a disk write or other work for over a minute.
           description: >-
-            Run `steward status`. If only this server is stuck, check its disk. If many are, an
-            update does not end. See docs/recovery.md#servers-are-stuck-in-one-step.
+            Run `steward status`, which names the work, and stop no other server of the site. If
+            only this server is stuck, check its disk. If many are stuck in one step, an update
+            does not end. See docs/operations.md#stuck-servers.
 
       - alert: StewardProcessRestarting
         expr: |

@@ -4,6 +4,7 @@
 
 #include "config/address.h"
 #include "process/monitor/server_report.h"
+#include "wire/stuck_work.h"
 
 namespace steward::process {
 namespace {
@@ -39,7 +40,7 @@ void publish_on(monitor::Endpoint& endpoint, const epochs::Seat& seat,
                 runtime::ServerHostOptions& options) {
   endpoint.set_identity(monitored_identity(seat));
   monitor::Pages& pages = endpoint.pages();
-  options.on_stuck = [&pages](Duration lasted) { pages.report_stuck(lasted); };
+  options.on_stuck = [&pages](const auto& stuck) { report_stuck(stuck, pages); };
   options.publish = [&pages, own = seat.epoch, current = options.chain->epochs().back(),
                      folder = options.folder](wire::StatusReply status,
                                               metrics::Samples latencies) {
@@ -52,6 +53,11 @@ void publish_on(monitor::Endpoint& endpoint, const epochs::Seat& seat,
     };
     pages.publish(std::move(report), monitor::Pages::Clock::now());
   };
+}
+
+void report_stuck(const runtime::StuckWatch::Stuck& stuck, monitor::Pages& pages) {
+  if (stuck.other == Duration(0)) return pages.report_stuck(stuck.step);
+  pages.report_stuck(stuck.other, wire::to_string(stuck.kind));
 }
 
 }  // namespace steward::process

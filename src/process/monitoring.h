@@ -22,4 +22,7 @@ Result<std::unique_ptr<monitor::Endpoint>> open_endpoint(const std::string& addr
 void publish_on(monitor::Endpoint& endpoint, const epochs::Seat& seat,
                 runtime::ServerHostOptions& options);
 
+// A stuck step often only waits for other work, so the pages name that work if there is any.
+void report_stuck(const runtime::StuckWatch::Stuck& stuck, monitor::Pages& pages);
+
 }  // namespace steward::process

@@ -319,7 +319,7 @@ class Process {
     if (endpoint_) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
     supervisor_.pages().announce_stop(monitor::Pages::Clock::now());
     while (!told_to_stop && !(*host)->stop_unless_stuck()) told_to_stop = wait_for_stop_signal(1s);
-    if (!(*host)->stop_unless_stuck()) give_up_on_step((*host)->has_saved_steps());
+    if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
@@ -349,15 +349,15 @@ class Process {
     return exit_code_after(failure_->code, kExitError);
   }
 
-  // A thread cannot be ended inside a step, and no destructor may run beside it. An exit without
+  // A thread cannot be ended inside a task, and no destructor may run beside it. An exit without
   // destructors is like a crash, which is safe at any moment.
-  void give_up_on_step(bool has_saved_steps) const {
+  void give_up_on_work(bool has_saved_steps) const {
     if (!has_saved_steps) log::warning("the disk has not confirmed this server's last steps");
     if (flags_.may_end_process) {
-      log::warning("stopped inside a step that is stuck");
+      log::warning("stopped inside work that is stuck");
       std::_Exit(has_saved_steps ? kExitOk : kExitError);
     }
-    log::warning("waiting for a step that is stuck; it is safe to end this process with SIGKILL");
+    log::warning("waiting for work that is stuck; it is safe to end this process with SIGKILL");
   }
 
   void announce(const runtime::ServerHost& host) const {

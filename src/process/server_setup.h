@@ -34,7 +34,7 @@ struct ServerFlags {
   std::uint32_t removed_exit_code = kExitOk;
   std::string http;
   bool frozen = false;
-  // No option sets this. Only Steward's own programs may exit while the protocol thread is stuck.
+  // No option sets this. Only Steward's own programs may exit while a thread is stuck.
   bool may_end_process = false;
 };
 
@@ -50,7 +50,7 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node = true
 void add_server_options(Verb verb, ServerFlags& flags);
 
 // Runs until SIGTERM, SIGINT or a failed disk. The exit code; what went wrong is on standard error.
-// If a step is stuck at the signal, it ends the process with `may_end_process`, and otherwise
+// If work is stuck at the signal, it ends the process with `may_end_process`, and otherwise
 // waits.
 int run_host(const ServerFlags& flags, const Role& role);
 

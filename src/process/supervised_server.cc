@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "process/monitor/server_report.h"
+#include "process/monitoring.h"
 
 namespace steward::process {
 
@@ -24,9 +25,9 @@ std::string subject_of(const OwnServer& server) {
 void publish_to(Supervisor& supervisor, runtime::ServerHostOptions& options) {
   if (!supervisor.is_present()) return;
   monitor::Pages& pages = supervisor.pages();
-  options.on_stuck = [&pages, next = std::move(options.on_stuck)](Duration lasted) {
-    pages.report_stuck(lasted);
-    if (next) next(lasted);
+  options.on_stuck = [&pages, next = std::move(options.on_stuck)](const auto& stuck) {
+    report_stuck(stuck, pages);
+    if (next) next(stuck);
   };
   const auto config = std::make_shared<const ClusterConfig>(options.config);
   options.publish = [&pages, config, next = std::move(options.publish)](

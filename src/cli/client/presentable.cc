@@ -87,6 +87,9 @@ void make_presentable(const ClusterConfig& config, ServerId id, wire::StatusRepl
     sift(*status.mutable_wait()->mutable_servers(),
          [&](ServerIndex server) { return exists(id.site, server); });
   }
+  if (status.stuck_work().lasted_us() > kMostSaidMicroseconds) {
+    status.mutable_stuck_work()->set_lasted_us(kMostSaidMicroseconds);
+  }
   if (status.has_fork()) sift(*status.mutable_fork()->mutable_sites(), exists);
   if (config.sites[id.site].is_executor(id.server)) status.clear_pace();
   if (status.has_pace()) sift_pace(config, id, *status.mutable_pace());

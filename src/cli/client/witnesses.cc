@@ -44,6 +44,33 @@ std::set<ServerId> ignored_servers(const ClusterConfig& config, const Statuses& 
   return ignored;
 }
 
+std::map<ServerId, Duration> missing_voters(const ClusterConfig& config, const Statuses& statuses) {
+  constexpr std::uint64_t kLongestUs = 1ULL << 60;
+  std::map<ServerId, std::vector<std::uint64_t>> claims;
+  for (const auto& [id, status] : statuses) {
+    if (is_executor(config, id)) continue;
+    std::set<ServerIndex> named{id.server};
+    for (const wire::PeerStatus& peer : status.peers()) {
+      if (peer.site() != id.site || peer.votes_missing_us() == 0) continue;
+      if (!named.insert(peer.server()).second) continue;
+      claims[{id.site, peer.server()}].push_back(std::min(peer.votes_missing_us(), kLongestUs));
+    }
+  }
+  std::map<ServerId, Duration> missing;
+  for (const auto& [id, status] : statuses) {
+    const std::uint32_t witnesses = config.sites[id.site].quorums().one_correct();
+    const bool is_excused = status.is_passed_over() && !is_executor(config, id);
+    if (claims[id].size() < witnesses || is_excused || !status.silent().empty()) continue;
+    missing.emplace(id, Duration(reached_by(claims[id], witnesses)));
+  }
+  return missing;
+}
+
+Statuses without_missing_voters(const ClusterConfig& config, Statuses statuses) {
+  for (const auto& [id, time] : missing_voters(config, statuses)) statuses.erase(id);
+  return statuses;
+}
+
 Statuses without_trusted_nodes(const ClusterConfig& config, Statuses statuses) {
   std::erase_if(statuses, [&config](const auto& one) {
     return config.sites[one.first.site].is_trusted_node(one.first.server);

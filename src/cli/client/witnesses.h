@@ -7,6 +7,7 @@
 #include <set>
 
 #include "common/ids.h"
+#include "common/time.h"
 #include "steward/cluster_config.h"
 #include "wire/client.pb.h"
 
@@ -25,6 +26,12 @@ bool include_correct(const ClusterConfig& config, const std::set<ServerId>& serv
 bool ignores(const wire::StatusReply& status, ServerIndex peer);
 // The convicted servers that a correct server of their site ignores.
 std::set<ServerId> ignored_servers(const ClusterConfig& config, const Statuses& statuses);
+
+// The members that claim to take part, but whose votes a correct server of their site has missed,
+// each with a time that such a server confirms. A member that is only passed over is not among
+// them, because a faulty leader can do that to a correct server.
+std::map<ServerId, Duration> missing_voters(const ClusterConfig& config, const Statuses& statuses);
+Statuses without_missing_voters(const ClusterConfig& config, Statuses statuses);
 
 using Number = std::function<std::uint64_t(const wire::StatusReply&)>;
 

@@ -79,7 +79,7 @@ struct Findings {
   const Statuses& statuses;
   const Statuses& witnesses;
   const Reach& reach;
-  const Reach& sound_reach;  // without the convicted servers
+  const Reach& sound_reach;  // without servers that are convicted or whose votes are missing
   const Health& health;
 };
 
@@ -90,7 +90,9 @@ Condition condition_of_server(const Findings& found, ServerId id) {
   if (found.health.diverged.contains(id)) return {Level::kBad, "holds a different state"};
   if (status->second.epoch() != found.epoch.number) return {Level::kWarning, "is in another epoch"};
   if (status->second.transfer().sequence() != 0) return {Level::kWarning, "fetches the state"};
-  if (!status->second.silent().empty()) return {Level::kWarning, "does not vote"};
+  if (!status->second.silent().empty() || found.health.missing_votes.contains(id)) {
+    return {Level::kWarning, "does not vote"};
+  }
   return {Level::kGood, "is up"};
 }
 
@@ -260,7 +262,7 @@ ClusterView view_cluster(const epochs::Epoch& epoch, Statuses statuses,
   Health health = judge(epoch, statuses);
   const Clocks clocks = judge_clocks(epoch, statuses, round_trips);
   health.problems.insert(health.problems.end(), clocks.problems.begin(), clocks.problems.end());
-  const Statuses sound = without_convicted(statuses, health);
+  const Statuses sound = without_convicted(without_missing_voters(epoch.config, statuses), health);
   const Reach sound_reach(epoch.config, sound);
   const Findings found{epoch, epoch.config, statuses, witnesses, reach, sound_reach, health};
   const auto sites = static_cast<SiteId>(epoch.config.sites.size());

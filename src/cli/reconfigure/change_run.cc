@@ -115,6 +115,11 @@ Status ChangeRun::survey() {
                     now.member(id).label());
     silent_.insert(now.member(id).key);
   }
+  for (const auto& [id, time] : missing_voters(now.config, statuses_)) {
+    process::remark("the votes of server {} do not arrive, so a change counts it as absent\n",
+                    now.member(id).label());
+    silent_.insert(now.member(id).key);
+  }
   if (!now.is_quorum_with_state(answering)) {
     return Error{ErrorCode::kUnavailable,
                  "a change needs a quorum, and these servers do not answer:" + unreachable +
@@ -179,7 +184,8 @@ Result<epochs::Proposal> ChangeRun::with_absent(const epochs::Proposal& proposal
   std::set<Bytes> absent = proposal.absent;
   absent.insert(further.begin(), further.end());
   if (auto other = if_tolerated(proposal, absent)) return other;
-  for (const auto& [id, status] : ask_for_statuses()) {
+  for (const auto& [id, status] :
+       without_missing_voters(chain().current().config, ask_for_statuses())) {
     const Bytes key = chain().current().member(id).key;
     if (status.silent().empty() && !further.contains(key)) absent.erase(key);
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "cli/client/witnesses.h"
 #include "cli/reconfigure/difference.h"
 #include "cli/reconfigure/open_changes.h"
 #include "client/connect/server_poll.h"
@@ -71,14 +72,20 @@ Survey survey_members(const epochs::Chain& chain, connect::ServerPoll& poll) {
   Survey survey;
   std::vector<epochs::Member> raised;
   std::map<std::uint32_t, std::set<Bytes>> following;
+  Statuses statuses;
   for (const auto& [key, answer] : poll.ask(now.members(), question, kPatienceWhileShowing)) {
     survey.answering.insert(key);
     const std::uint32_t rules = answer.status_reply().rules();
     following[rules].insert(key);
     if (now.includes_correct(following[rules])) survey.rules = rules;
     if (answer.status_reply().silent().empty()) survey.voting.insert(key);
+    const ServerId id = now.keys->find_server(key).value();
+    if (answer.status_reply().epoch() == now.number) statuses[id] = answer.status_reply();
     if (!Rules(rules).has(Feature::kReconfiguration)) continue;
-    raised.push_back(now.member(now.keys->find_server(key).value()));
+    raised.push_back(now.member(id));
+  }
+  for (const auto& [id, time] : missing_voters(now.config, statuses)) {
+    survey.voting.erase(now.member(id).key);
   }
   wire::EpochRequest request = chain.request();
   request.set_wants_page(true);

@@ -184,7 +184,7 @@ std::vector<std::string> find_paused_renewals(const ClusterConfig& config,
 std::vector<std::string> find_silent(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::vector<std::string> problems;
   for (const auto& [id, status] : statuses) {
-    if (status.silent().empty() || status.stuck_us() > 0) continue;
+    if (status.silent().empty() || status.stuck_us() > 0 || status.has_stuck_work()) continue;
     problems.push_back(
         fmt::format("server {} does not vote: it {}", epoch.member(id).label(), status.silent()));
   }
@@ -361,6 +361,29 @@ void add_spare(const SiteConfig& site, std::size_t servers, std::int64_t executo
   add(static_cast<std::uint64_t>(executors), site.name + "'s executors");
 }
 
+// Missing votes lower only this count, and not the verdict on the cluster. If the other servers are
+// too few, updates stand still, and that decides the verdict.
+std::string describe_spare(const ClusterConfig& config, const Statuses& statuses,
+                           const Group& sites) {
+  const Statuses voting = without_missing_voters(config, statuses);
+  const Reach reach(config, voting);
+  Spare spare;
+  for (const SiteId site : sites) {
+    const SiteConfig& one = config.sites[site];
+    const std::size_t able = reach.able(site).size();
+    add_spare(one, able == 0 ? 0 : able - one.quorums().quorum(),
+              std::max<std::int64_t>(reach.spare_executors(site), 0), spare);
+  }
+  const std::size_t able_sites = reach.able_sites().size();
+  const std::size_t more_sites = able_sites == 0 ? 0 : able_sites - config.quorums().quorum();
+  return fmt::format("It can still lose {}{}{}.",
+                     spare.servers.empty() ? "no server" : "servers: " + names(spare.servers),
+                     spare.none.empty() ? "" : " (none of " + names(spare.none) + ")",
+                     more_sites == 0 ? ", and no site"
+                                     : fmt::format(", and {} whole site{}", more_sites,
+                                                   more_sites == 1 ? "" : "s"));
+}
+
 std::string describe_lost_quorum(const SiteConfig& site, const std::set<ServerId>& absent,
                                  bool is_replaced) {
   const auto absent_voters = static_cast<std::size_t>(std::ranges::count_if(
@@ -374,7 +397,7 @@ std::string describe_lost_quorum(const SiteConfig& site, const std::set<ServerId
 
 // Sites that cannot order updates, or not with all of their servers.
 std::vector<std::string> judge_sites(const epochs::Epoch& epoch, const Statuses& statuses,
-                                     const Reach& reach, Spare& spare) {
+                                     const Reach& reach) {
   const SiteId leads = leader_site(epoch, statuses).site;
   std::vector<std::string> problems;
   for (SiteId site = 0; site < epoch.config.sites.size(); ++site) {
@@ -386,7 +409,6 @@ std::vector<std::string> judge_sites(const epochs::Epoch& epoch, const Statuses&
                                      reach.hearsay(epoch, absent)));
     }
     const std::size_t able = reach.able(site).size();
-    const std::size_t quorum = one.quorums().quorum();
     const bool is_replaced = leads == site && !reach.able_sites().empty();
     if (able == 0) {
       problems.push_back(describe_lost_quorum(one, absent, is_replaced));
@@ -406,9 +428,7 @@ std::vector<std::string> judge_sites(const epochs::Epoch& epoch, const Statuses&
     if (!leader_lives(epoch, statuses, site)) {
       problems.push_back(fmt::format("site {}: its leader is gone, another takes over", one.name));
     }
-    if (reach.able_sites().contains(site)) {
-      add_spare(one, able - quorum, reach.spare_executors(site), spare);
-    } else if (is_replaced) {
+    if (is_replaced && !reach.able_sites().contains(site)) {
       problems.push_back(fmt::format("site {} leads, and another takes over", one.name));
     }
   }
@@ -474,13 +494,14 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   const Readmissions readmissions = find_readmissions(epoch, voters, reach);
   health.to_readmit = readmissions.sites;
   health.healthy = orders && unanswered.empty() && restore.empty();
-  Spare spare;
-  std::vector<std::string> sites = judge_sites(epoch, statuses, reach, spare);
+  for (const auto& [id, time] : missing_voters(config, statuses)) health.missing_votes.insert(id);
   for (auto&& more : {find_stuck(epoch, statuses),
+                      find_stuck_work(epoch, statuses),
+                      find_missing_votes(epoch, statuses),
                       standstill.problems,
                       unanswered,
                       reach.problems(epoch),
-                      std::move(sites),
+                      judge_sites(epoch, statuses, reach),
                       find_other_epochs(epoch, statuses),
                       find_twins(epoch, statuses),
                       find_different(epoch, statuses),
@@ -511,14 +532,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
     health.can_lose = "The clients of a site get no answers, and writes may be lost.";
     return health;
   }
-  const std::size_t more_sites = reach.able_sites().size() - config.quorums().quorum();
-  health.can_lose = fmt::format(
-      "It can still lose {}{}{}.",
-      spare.servers.empty() ? "no server" : "servers: " + names(spare.servers),
-      spare.none.empty() ? "" : " (none of " + names(spare.none) + ")",
-      more_sites == 0
-          ? ", and no site"
-          : fmt::format(", and {} whole site{}", more_sites, more_sites == 1 ? "" : "s"));
+  health.can_lose = describe_spare(config, statuses, reach.able_sites());
   return health;
 }
 

@@ -26,6 +26,7 @@ struct Health {
   // Those whom the problems name, each on the word of at least one correct server.
   std::set<ServerId> faulty;
   std::set<ServerId> diverged;
+  std::set<ServerId> missing_votes;
   std::set<SiteId> faulty_sites;
   std::set<SiteId> catching_up;
   std::set<SiteId> to_readmit;

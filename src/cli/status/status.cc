@@ -112,6 +112,7 @@ nlohmann::json peers_of(const epochs::Epoch& epoch, const wire::StatusReply& sta
          {"queue_bytes", peer.queue_bytes()},
          {"hears", peer.hears()},
          {"silence_s", seconds(peer.silence_us())},
+         {"votes_missing_s", seconds(peer.votes_missing_us())},
          {"twin", peer.twin()},
          {"differs", std::vector<std::string>(peer.differs().begin(), peer.differs().end())}});
   }
@@ -244,7 +245,8 @@ nlohmann::json to_json(const epochs::Epoch& epoch, const wire::StatusReply& stat
                         {"idle_s", seconds(status.idle_us())},
                         {"resident_bytes", status.resident_bytes()}};
   out["release"] = status.release().empty() ? nullptr : nlohmann::json(status.release());
-  out["stuck_s"] = seconds(status.stuck_us());
+  out["stuck_s"] = seconds(std::max(status.stuck_us(), status.stuck_work().lasted_us()));
+  out["passed_over"] = status.is_passed_over();
   out["unmoved_bytes"] = status.unmoved_bytes();
   add_recovery(status, out);
   out["records"] = to_json(wire::RecordHealth::of(status));

@@ -20,7 +20,7 @@ inline constexpr metrics::Gauge kReady{{
     "Whether /ready succeeds."}};
 inline constexpr metrics::Gauge kStuckStep{{
     "stuck", kMicroseconds, "",
-    "For how long a server has been in one step. It is 0 for the first 3 s, and on a gateway."}};
+    "For how long a server has been stuck in a step, a disk write or other work. Otherwise 0."}};
 inline constexpr metrics::Gauge kStartTime{{
     "start_time", kSeconds, "",
     "When this process started, in Unix time."}};

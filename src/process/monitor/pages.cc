@@ -54,6 +54,11 @@ void Pages::announce_stop(Clock::time_point now) {
   replace(std::make_shared<const Publication>(Publication{source, now}), Change::kStop);
 }
 
+void Pages::report_stuck(Duration lasted, std::string_view other_work) {
+  const std::lock_guard lock(mutex_);
+  stuck_ = {lasted, other_work};
+}
+
 void Pages::replace(std::shared_ptr<const Publication> publication, Change change) {
   const std::lock_guard lock(mutex_);
   if (is_stopping_ && change == Change::kPublish) return;
@@ -77,19 +82,24 @@ http::Response Pages::answer(const std::string& path, Clock::time_point now) {
 
 void Pages::refresh(Clock::time_point now) {
   std::shared_ptr<const Publication> latest;
+  Stuck stuck;
   {
     const std::lock_guard lock(mutex_);
     latest = latest_;
+    stuck = stuck_;
   }
   const bool is_stale = latest && now - latest->time > kStaleAfter;
-  const Duration stuck_for = stuck_for_;
-  const bool is_alike = std::exchange(shown_stuck_for_, stuck_for) == stuck_for;
+  const bool is_alike = std::exchange(shown_stuck_, stuck) == stuck;
   // Without a current publication the page is short, and is made anew for its processor time.
   if (latest && latest == shown_ && !is_stale && is_alike) return;
   shown_ = std::move(latest);
   // Old figures are left out, because they would pass for current ones.
+  if (!stuck.other_work.empty()) {
+    return render({{}, "is stuck in " + std::string(stuck.other_work)},
+                  !is_stale && stuck.lasted < kStaleAfter);
+  }
   if (is_stale) return render({{}, kStuck}, false);
-  if (stuck_for > Duration(0)) return render({{}, "is stuck in one step"}, true);
+  if (stuck.lasted > Duration(0)) return render({{}, "is stuck in one step"}, true);
   render(shown_ ? shown_->source() : Report{{}, kStarting}, true);
 }
 
@@ -102,7 +112,7 @@ void Pages::render(Report report, bool is_healthy) {
   }
   report.samples.add_flag(counters::kHealthy, is_healthy_);
   report.samples.add_flag(counters::kReady, why_not_ready_.empty());
-  report.samples.add(counters::kStuckStep, static_cast<std::uint64_t>(shown_stuck_for_.count()));
+  report.samples.add(counters::kStuckStep, static_cast<std::uint64_t>(shown_stuck_.lasted.count()));
   report.samples.add(counters::kStartTime, start_unix_s_);
   report.samples.add(counters::kCpu, cpu_time_us());
   text_ = exposition(report.samples);

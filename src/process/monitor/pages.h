@@ -5,13 +5,13 @@
 // for the first thread. When the publications stop, the process is unhealthy.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
 
 #include "common/time.h"
 #include "net/http/server.h"
@@ -22,7 +22,7 @@ namespace steward::monitor {
 class Pages {
  public:
   using Clock = std::chrono::steady_clock;
-  // Called on the HTTP thread, once unless a step gets stuck. It owns all that it reads.
+  // Called on the HTTP thread, once unless work gets stuck. It owns all that it reads.
   using Source = std::function<Report()>;
 
   static constexpr std::chrono::seconds kStaleAfter{10};
@@ -42,7 +42,9 @@ class Pages {
   void announce_stop(Clock::time_point now);
 
   // Any thread may call this. The process is not ready until it reports 0 or is withdrawn.
-  void report_stuck(Duration lasted) { stuck_for_ = lasted; }
+  // `other_work` is a literal that names the stuck work, unless that is a step. Such work does not
+  // stop the publications, so it makes the process unhealthy by lasting for kStaleAfter.
+  void report_stuck(Duration lasted, std::string_view other_work = {});
 
   // Only one thread may call this.
   http::Response answer(const std::string& path, Clock::time_point now);
@@ -53,6 +55,13 @@ class Pages {
     Clock::time_point time;
   };
 
+  struct Stuck {
+    Duration lasted{0};
+    std::string_view other_work;
+
+    bool operator==(const Stuck&) const = default;
+  };
+
   enum class Change { kPublish, kStop, kWithdraw };
 
   void replace(std::shared_ptr<const Publication> publication, Change change);
@@ -61,15 +70,15 @@ class Pages {
 
   const std::uint64_t start_unix_s_;
 
-  std::mutex mutex_;  // guards the next three
+  std::mutex mutex_;  // guards the next four
   metrics::Labels identity_;
   std::shared_ptr<const Publication> latest_;
   bool is_stopping_ = false;
-  std::atomic<Duration> stuck_for_{Duration(0)};
+  Stuck stuck_;
 
   // What `answer` has made of a publication.
   std::shared_ptr<const Publication> shown_;
-  Duration shown_stuck_for_{0};
+  Stuck shown_stuck_;
   bool is_healthy_ = true;
   std::string why_not_ready_;
   std::string text_;

@@ -101,6 +101,19 @@ TEST_F(PagesTest, AStuckStepShowsDuringTheStartAndAfterIt) {
   EXPECT_EQ(get("/ready").status, 200U);
 }
 
+TEST_F(PagesTest, OtherStuckWorkFailsBothProbesAlthoughPublicationsGoOn) {
+  pages_.report_stuck(5s, "a write");
+  publish();
+  EXPECT_EQ(get("/ready").body, "not ready: it is stuck in a write\n");
+  EXPECT_EQ(get("/health").status, 200U);
+  pages_.report_stuck(Pages::kStaleAfter, "a write");
+  EXPECT_EQ(get("/health").body, "not healthy: it is stuck in a write\n");
+  EXPECT_TRUE(shows("steward_stuck_seconds 10"));
+  pages_.report_stuck(0s);
+  EXPECT_EQ(get("/health").status, 200U);
+  EXPECT_EQ(get("/ready").status, 200U);
+}
+
 TEST_F(PagesTest, ProcessorTimeRisesWhileStartingOrStuck) {
   EXPECT_GT(rise_of_processor_seconds(), 0.019);
   publish();

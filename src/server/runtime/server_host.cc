@@ -27,10 +27,13 @@ constexpr step::TimerId kWriteTimer = 1;
 constexpr step::TimerId kServersTimer = 2;
 constexpr step::TimerId kClientsTimer = 3;
 constexpr step::TimerId kPublishTimer = 4;
+constexpr step::TimerId kTrialTimer = 5;
 
 constexpr Duration kPublishInterval = 1s;
+constexpr Duration kTrialInterval = 10s;
 constexpr Duration kStopPoll = 100ms;
 constexpr Duration kPatienceWithDisk = 2s;
+constexpr Duration kPatienceAtStop = 10s;
 
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
@@ -66,6 +69,7 @@ ServerHost::ServerHost(ServerHostOptions options)
       heavy_keys_(options_.config),
       old_clients_(options_.directory),
       readiness_(options_.check_next),
+      votes_(options_.config, options_.self),
       from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
       from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
                     verifying_clients_, loop_, kClientsTimer),
@@ -76,6 +80,7 @@ ServerHost::ServerHost(ServerHostOptions options)
               if (timer == kClientsTimer) return from_clients_.resume();
               if (timer == kWriteTimer) return write(false, {});
               if (timer == kPublishTimer) return publish();
+              if (timer == kTrialTimer) return try_disk_and_network();
               step(replica::TimerFired{timer, wall_clock()});
             }),
       verifying_(team_, options_.verify_threads),
@@ -83,7 +88,12 @@ ServerHost::ServerHost(ServerHostOptions options)
       signing_(team_, options_.signing_threads),
       writing_(team_, 1),
       writer_(*options_.store, std::bind_front(&ThreadTeam::Queue::post, &writing_)),
-      watch_([this] { return loop_.running_task(); },
+      watch_({{wire::WORK_STEP, [this] { return loop_.running_task(); }},
+              {wire::WORK_DISK, [this] { return writing_.running_task(); }},
+              {wire::WORK_SIGNING, [this] { return signing_.running_task(); }},
+              {wire::WORK_VERIFYING, [this] { return verifying_.running_task(); }},
+              {wire::WORK_VERIFYING, [this] { return verifying_clients_.running_task(); }},
+              {wire::WORK_NETWORK, [this] { return team_.awaited_poll(); }}},
              std::bind_front(&ServerHost::on_stuck, this)) {}
 
 Result<std::unique_ptr<ServerHost>> ServerHost::start(ServerHostOptions options) {
@@ -118,6 +128,7 @@ Status ServerHost::open() {
     perform(server_->start());
     follow_start();
     if (options_.publish) publish();
+    loop_.set_timer(kTrialTimer, kTrialInterval);
   });
   team_.start(*links_);
   watch_.start();
@@ -183,13 +194,29 @@ ServerHost::~ServerHost() {
 
 bool ServerHost::stop_unless_stuck() {
   for (Duration stuck{0}; !loop_.stop_within(kStopPoll);) {
-    stuck = watch_.is_stuck() ? stuck + kStopPoll : Duration(0);
+    stuck = watch_.stuck().step > Duration(0) ? stuck + kStopPoll : Duration(0);
     if (stuck > (has_saved_steps_ ? Duration(0) : kPatienceWithDisk)) return false;
   }
-  return true;
+  has_saved_steps_ = false;
+  while (!signing_.stop_within(kStopPoll) || !verifying_.stop_within(kStopPoll) ||
+         !verifying_clients_.stop_within(kStopPoll) || writing_.running_task()) {
+    if (watch_.stuck().other > kPatienceAtStop) return false;
+    std::this_thread::sleep_for(1ms);
+  }
+  return watch_.stuck().other == Duration(0);
 }
 
-// --- while the protocol thread is stuck
+// --- work that does not finish
+
+// An idle server would not notice that either of them hangs. No connection has the number 0.
+void ServerHost::try_disk_and_network() {
+  if (failed_ || has_ended_) return;
+  links_->send_client(0, {});
+  writer_.enqueue({}, true, [this](const Status& status) {
+    if (!status) fail(status.error());
+  });
+  loop_.set_timer(kTrialTimer, kTrialInterval);
+}
 
 bool ServerHost::answer_if_stuck(net::ClientConnectionId connection,
                                  const wire::StatusRequest& request) {
@@ -203,10 +230,11 @@ bool ServerHost::answer_if_stuck(net::ClientConnectionId connection,
   return true;
 }
 
-void ServerHost::on_stuck(Duration lasted) {
-  if (lasted <= StuckWatch::kStuckAfter) has_saved_steps_ = false;
-  if (lasted == StuckWatch::kStuckAfter) signing_.post([this] { save_finished_steps(); });
-  if (options_.on_stuck) options_.on_stuck(lasted);
+void ServerHost::on_stuck(const StuckWatch::Stuck& stuck) {
+  constexpr Duration kLimit = StuckWatch::limit_of(wire::WORK_STEP);
+  if (stuck.step <= kLimit) has_saved_steps_ = false;
+  if (stuck.step == kLimit) signing_.post([this] { save_finished_steps(); });
+  if (options_.on_stuck) options_.on_stuck(stuck);
 }
 
 // The write timer cannot fire now, and clients may have had answers from the unwritten steps.
@@ -357,7 +385,10 @@ void ServerHost::hear_query(net::ClientConnectionId connection, const Bytes& key
 
 void ServerHost::step(replica::Input input) {
   if (failed_ || has_ended_) return;
-  if (options_.is_frozen && std::holds_alternative<replica::FromServer>(input)) return;
+  if (const auto* received = std::get_if<replica::FromServer>(&input)) {
+    if (options_.is_frozen) return;
+    votes_.on_received(received->from, *received->message);
+  }
   operators_.before_step();
   const Duration now = steady_time();
   heavy_keys_.before_step(input, now);
@@ -391,6 +422,7 @@ void ServerHost::tell_changes() {
   keep_older_programs_out(status.rules());
   server_->expect_rules(Rules(operators_.marked_rules()));
   watch_.remember(status);
+  votes_.look(status, links_->stats(), steady_time());
   telemetry_.look(std::move(status), now);
 }
 
@@ -441,6 +473,7 @@ void ServerHost::perform(step::Output output) {
   std::vector<step::Outgoing> at_once;
   std::vector<step::Outgoing> promises;
   for (step::Outgoing& send : output.sends) {
+    votes_.on_sent(send);
     (send.promise ? promises : at_once).push_back(std::move(send));
   }
   transmit(std::move(at_once));
@@ -531,6 +564,8 @@ void ServerHost::add_host_status(wire::StatusReply& status) {
   telemetry_.add_status(status, links_->stats(), load, Telemetry::Clock::now());
   for (const std::string& name : old_clients_.names(steady_time())) status.add_old_clients(name);
   if (options_.is_frozen) status.set_silent("was started with --frozen");
+  votes_.fill(status, steady_time());
+  watch_.fill(status);
 }
 
 void ServerHost::answer(step::ToClient answer, bool executed) {

@@ -31,6 +31,7 @@
 #include "server/runtime/stuck_watch.h"
 #include "server/runtime/telemetry.h"
 #include "server/runtime/thread_team.h"
+#include "server/runtime/vote_watch.h"
 #include "server/verify/verifier.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
@@ -93,8 +94,8 @@ class ServerHost {
   ServerHost(const ServerHost&) = delete;
   ServerHost& operator=(const ServerHost&) = delete;
 
-  // It ends the protocol thread, or returns false if that is stuck in one step. The destructor
-  // would then wait for the step. The earlier steps are on disk by then, unless the disk hangs.
+  // It ends the server's work, or returns false if some of that is stuck. The destructor would then
+  // wait for it. The steps before a stuck step are on disk by then, unless the disk hangs.
   bool stop_unless_stuck();
   // Whether the steps before the stuck one are on disk.
   bool has_saved_steps() const { return has_saved_steps_; }
@@ -116,7 +117,8 @@ class ServerHost {
                       const wire::ClientMessage& ours, Inbox::Ticket ticket);
 
   bool answer_if_stuck(net::ClientConnectionId connection, const wire::StatusRequest& request);
-  void on_stuck(Duration lasted);
+  void on_stuck(const StuckWatch::Stuck& stuck);
+  void try_disk_and_network();
   void save_finished_steps();
 
   void on_refused(ServerId by);                    // protocol thread
@@ -152,6 +154,7 @@ class ServerHost {
   OldClients old_clients_;
   ChangeReadiness readiness_;
   ClientConnections connections_;
+  VoteWatch votes_;
   std::mutex unwritten_mutex_;     // It guards `unwritten_` until that is in the writer's queue.
   storage::WriteBatch unwritten_;  // that nothing waits for
   std::atomic<bool> has_saved_steps_ = false;  // Those before the stuck one are durable.

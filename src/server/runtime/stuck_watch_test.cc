@@ -14,19 +14,29 @@ class StuckWatchTest : public testing::Test {
   }
   void get_stuck() {
     task_ = 1;
-    pass(StuckWatch::kStuckAfter + StuckWatch::kTick);
+    pass(3s + StuckWatch::kTick);
+  }
+  wire::StatusReply current_status() const {
+    wire::StatusReply status;
+    watch_.fill(status);
+    return status;
   }
 
   std::optional<std::uint64_t> task_;
-  std::vector<Duration> told_;
-  StuckWatch watch_{[this] { return task_; }, [this](Duration lasted) { told_.push_back(lasted); }};
+  std::optional<std::uint64_t> write_;
+  std::optional<std::uint64_t> job_;
+  std::vector<StuckWatch::Stuck> told_;
+  StuckWatch watch_{{{wire::WORK_STEP, [this] { return task_; }},
+                     {wire::WORK_DISK, [this] { return write_; }},
+                     {wire::WORK_SIGNING, [this] { return job_; }}},
+                    [this](const StuckWatch::Stuck& stuck) { told_.push_back(stuck); }};
 };
 
 TEST_F(StuckWatchTest, AnIdleOrBusyThreadIsNotStuck) {
   pass(60s);
   for (std::uint64_t task = 1; task < 10; ++task) {
-    task_ = task;
-    pass(StuckWatch::kStuckAfter);
+    task_ = write_ = job_ = task;
+    pass(3s);
     EXPECT_FALSE(watch_.status());
   }
   EXPECT_TRUE(told_.empty());
@@ -48,11 +58,40 @@ TEST_F(StuckWatchTest, AStuckServerGivesItsLastStatusWithoutOldAdvice) {
 
 TEST_F(StuckWatchTest, TheEndOfTheStepCountsAtOnceAndIsToldOnce) {
   get_stuck();
-  EXPECT_TRUE(watch_.is_stuck());
+  EXPECT_EQ(watch_.stuck().step, 3s);
   task_.reset();
-  EXPECT_FALSE(watch_.is_stuck());
+  EXPECT_EQ(watch_.stuck().step, 0s);
   pass(60s);
-  EXPECT_EQ(told_, (std::vector{StuckWatch::kStuckAfter, Duration(0)}));
+  EXPECT_EQ(told_, (std::vector<StuckWatch::Stuck>{{.step = 3s}, {}}));
+}
+
+TEST_F(StuckWatchTest, AHungWriteMarksTheCurrentStatusUntilItEnds) {
+  write_ = 1;
+  pass(5s + StuckWatch::kTick);
+  EXPECT_EQ(told_, (std::vector<StuckWatch::Stuck>{{.other = 5s, .kind = wire::WORK_DISK}}));
+  EXPECT_FALSE(watch_.status()) << "the protocol thread still answers";
+  EXPECT_EQ(current_status().silent(), "is stuck in a write to its disk");
+  EXPECT_EQ(current_status().stuck_work().lasted_us(), 5'000'000U);
+  write_ = 2;
+  EXPECT_EQ(current_status().ByteSizeLong(), 0U);
+}
+
+TEST_F(StuckWatchTest, ASigningJobMayTakeLongButNotForEver) {
+  job_ = 1;
+  pass(30s);
+  EXPECT_TRUE(told_.empty());
+  pass(StuckWatch::kTick);
+  EXPECT_EQ(current_status().silent(), "is stuck in a signing job");
+}
+
+TEST_F(StuckWatchTest, WorkThatWaitsForAHungWriteDoesNotHideIt) {
+  write_ = 1;
+  pass(1s);
+  task_ = job_ = 1;
+  pass(60s);
+  const wire::StatusReply status = watch_.status().value();
+  EXPECT_GT(status.stuck_us(), 0U);
+  EXPECT_EQ(status.stuck_work().kind(), wire::WORK_DISK);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ void ThreadTeam::Queue::post(Task task) {
   Lock lock(team_.mutex_);
   if (is_stopped_) return;
   entries_.push_back({std::move(task), now});
-  if (team_of_this_thread != &team_ && running_ < width_) team_.call_thread();
+  if (team_of_this_thread != &team_ && running_.size() < width_) team_.call_thread();
   team_.unlock_and_wake(lock);
 }
 
@@ -50,12 +50,12 @@ bool ThreadTeam::Queue::stop_within(Duration patience) {
   is_stopped_ = true;
   dropped.swap(entries_);
   alarm_.since = Clock::time_point::max();
-  return team_.task_ended_.wait_for(lock, patience, [this] { return running_ == 0; });
+  return team_.task_ended_.wait_for(lock, patience, [this] { return running_.empty(); });
 }
 
 std::optional<std::uint64_t> ThreadTeam::Queue::running_task() const {
   const std::lock_guard lock(team_.mutex_);
-  return running_ > 0 ? std::optional(begun_) : std::nullopt;
+  return running_.empty() ? std::nullopt : std::optional(running_.front());
 }
 
 ThreadTeam::~ThreadTeam() { stop(); }
@@ -77,6 +77,11 @@ void ThreadTeam::stop() {
   watcher_.notify_all();
   network_->stop_polling();
   for (std::thread& thread : std::exchange(threads_, {})) thread.join();
+}
+
+std::optional<std::uint64_t> ThreadTeam::awaited_poll() const {
+  const std::lock_guard lock(mutex_);
+  return is_polling_ && network_->has_output() ? std::optional(polls_) : std::nullopt;
 }
 
 void ThreadTeam::work() {
@@ -106,6 +111,7 @@ bool ThreadTeam::take_turn(Lock& lock) {
 
 void ThreadTeam::poll(Lock& lock, bool may_wait) {
   is_polling_ = true;
+  ++polls_;
   keep_watch(Clock::time_point::max());
   unlock_and_wake(lock);
   const bool has_more = network_->poll(may_wait);
@@ -118,8 +124,8 @@ void ThreadTeam::poll(Lock& lock, bool may_wait) {
 void ThreadTeam::run(Lock& lock, Queue& queue, Clock::time_point now) {
   Task task = std::move(queue.entries_.front().task);
   queue.entries_.pop_front();
-  ++queue.running_;
-  ++queue.begun_;
+  const std::uint64_t number = ++queue.begun_;
+  queue.running_.push_back(number);
   has_begun_task_ = true;
   const bool leaves_work = !is_polling_ || next_queue() != nullptr;
   if (is_task_overdue(now) || (leaves_work && queue.usual_length_ >= kPatience)) call_thread();
@@ -129,7 +135,8 @@ void ThreadTeam::run(Lock& lock, Queue& queue, Clock::time_point now) {
   const Clock::duration length = Clock::now() - now;
   lock.lock();
   queue.usual_length_ += (length - queue.usual_length_) / kTasksInAverage;
-  if (--queue.running_ == 0 && queue.is_stopped_) task_ended_.notify_all();
+  std::erase(queue.running_, number);
+  if (queue.running_.empty() && queue.is_stopped_) task_ended_.notify_all();
 }
 
 // It returns when there is work for this thread.
@@ -149,7 +156,7 @@ void ThreadTeam::rest(Lock& lock) {
 bool ThreadTeam::watch(Lock& lock) {
   const bool is_busy =
       std::exchange(has_begun_task_, false) ||
-      std::ranges::any_of(queues_, [](const Queue* queue) { return queue->running_ > 0; });
+      std::ranges::any_of(queues_, [](const Queue* queue) { return !queue->running_.empty(); });
   Clock::time_point until = Clock::now() + (is_busy ? kWatchInterval : kLongestSleep);
   for (const Queue* queue : queues_) until = std::min(until, queue->alarm_.since);
   watcher_wakes_at_ = until;
@@ -203,7 +210,7 @@ bool ThreadTeam::ring_alarms(Clock::time_point now) {
 ThreadTeam::Queue* ThreadTeam::next_queue() const {
   Queue* next = nullptr;
   for (Queue* queue : queues_) {
-    if (queue->entries_.empty() || queue->running_ == queue->width_) continue;
+    if (queue->entries_.empty() || queue->running_.size() == queue->width_) continue;
     if (next == nullptr || queue->entries_.front().since < next->entries_.front().since) {
       next = queue;
     }

@@ -50,7 +50,7 @@ class ThreadTeam {
     bool stop_within(Duration patience);
 
     std::size_t width() const { return width_; }
-    // It returns a number that changes when a task begins, or nullopt if none runs.
+    // It returns the number of the oldest running task, or nullopt if none runs.
     std::optional<std::uint64_t> running_task() const;
 
    private:
@@ -65,7 +65,7 @@ class ThreadTeam {
     // The team's mutex guards the rest.
     std::deque<Entry> entries_;
     Entry alarm_{nullptr, Clock::time_point::max()};
-    std::size_t running_ = 0;
+    std::vector<std::uint64_t> running_;  // The numbers of the running tasks, oldest first.
     std::uint64_t begun_ = 0;
     Clock::duration usual_length_{0};  // a moving average of its tasks
     bool is_stopped_ = false;
@@ -80,6 +80,10 @@ class ThreadTeam {
   // outside the team calls these two, and `network` exists from the first to the second.
   void start(net::Pollable& network);
   void stop();
+
+  // It returns the number of the running poll if output waits for that. Otherwise it returns
+  // nullopt, because a poll of an idle network may take any time.
+  std::optional<std::uint64_t> awaited_poll() const;
 
  private:
   using Lock = std::unique_lock<std::mutex>;
@@ -107,6 +111,7 @@ class ThreadTeam {
   mutable std::mutex mutex_;  // It guards what follows.
   bool is_stopping_ = false;
   bool is_polling_ = false;
+  std::uint64_t polls_ = 0;
   Clock::time_point polled_at_;
   bool is_called_ = false;  // An idle thread is wanted, and none has come yet.
   std::size_t sleeping_ = 0;

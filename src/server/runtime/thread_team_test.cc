@@ -61,6 +61,28 @@ class ThreadTeamTest : public testing::Test {
   ThreadTeam::Queue pool_{team_, 3};
 };
 
+TEST_F(ThreadTeamTest, LaterTasksOfAPoolDoNotHideOneThatHangs) {
+  pool_.post(blocking_task());
+  EXPECT_TRUE(begun_.take());
+  const auto oldest = pool_.running_task();
+  pool_.post(blocking_task());
+  pool_.post([this] { done_.give(); });
+  EXPECT_TRUE(done_.take());
+  EXPECT_EQ(pool_.running_task(), oldest);
+  release_.set_value();
+}
+
+TEST_F(ThreadTeamTest, APollCountsAsWorkOnlyWhileOutputWaitsForIt) {
+  network_.arrive(blocking_task());
+  EXPECT_TRUE(begun_.take());
+  EXPECT_FALSE(team_.awaited_poll());
+  network_.send([this] { done_.give(); });
+  EXPECT_TRUE(team_.awaited_poll());
+  release_.set_value();
+  EXPECT_TRUE(done_.take());
+  EXPECT_FALSE(team_.awaited_poll());
+}
+
 // The system may interrupt any one attempt for so long that a second thread steps in.
 TEST_F(ThreadTeamTest, OneThreadCarriesAMessageFromTheSocketThroughTheDiskAndBack) {
   std::thread::id receiver;

@@ -1,0 +1,44 @@
+"""Disks that hang under the Steward protocol, in a trusted site, and on an idle server."""
+
+import unittest
+
+from cluster_case import wait_for
+from hung_disk_test import STUCK, HungDiskCase
+from monitored_case import fetch
+
+
+class StewardProtocol(HungDiskCase):
+    wide = "steward"
+    local = "pbft"
+    sites = 3
+
+    def test_in_the_leader_site_and_in_another(self):
+        self.hang_and_heal({(0, 2), (1, 3)}, "(none of amsterdam, boston)")
+
+
+class TrustedSite(HungDiskCase):
+    local = "trusted"
+
+    def test_a_trusted_node_and_an_executor(self):
+        self.hang_and_heal({(0, 1), (0, 5)}, "no server (none of amsterdam)")
+
+
+class IdleTrustedNode(HungDiskCase):
+    local = "trusted"
+
+    def test_it_notices_without_writes_and_without_its_log_and_can_be_stopped(self):
+        unit, port = self.restart_as_unit(0, 0)
+        wait_for("all is well", lambda: not self.cluster.health()[1]["problems"])
+        wait_for("it has been idle", lambda: self.cluster.member(0, 0)["idle_s"] > 5)
+        self.addCleanup(self.hung_log.unlink, missing_ok=True)
+        self.hung_log.touch()
+        self.hung_disk.touch()
+        wait_for("the metric rises", lambda: self.stuck_seconds(port) >= 10)
+        self.assertEqual(fetch(port, "/health"), (503, f"not healthy: it is {STUCK}\n"))
+        self.hung_log.unlink()
+        self.assertEqual(unit.stop(), 1)
+        self.assertIn("the disk has not confirmed", "\n".join(unit.journal))
+
+
+if __name__ == "__main__":
+    unittest.main()
