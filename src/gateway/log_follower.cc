@@ -33,6 +33,11 @@ bool LogFollower::drain(Handle handle) {
   return follower_.drain(handle);
 }
 
+bool LogFollower::suspend(Handle handle) {
+  advance_soon();
+  return follower_.suspend(handle);
+}
+
 void LogFollower::advance_soon() {
   if (std::exchange(will_advance_, true)) return;
   boost::asio::post(context_, [weak = weak_from_this()] {
@@ -44,11 +49,27 @@ void LogFollower::advance_soon() {
 }
 
 void LogFollower::advance() {
-  for (auto& request : follower_.take_requests()) send_after_pause(std::move(request));
+  const std::uint64_t begun = follower_.last_begun();
+  if (follower_.last_confirmed() == begun) confirmed_at_ = begun_at_;
+  std::vector<kv::Follower::Request> requests = follower_.take_requests();
+  if (follower_.last_begun() != begun) begun_at_ = std::chrono::steady_clock::now();
+  for (auto& request : requests) send_after_pause(std::move(request));
   schedule_renewal();
   std::vector<Notice> notices = follower_.take_notices();
   if (!notices.empty()) seen_ = std::max(seen_, follower_.sequence());
   listener_(std::move(notices));
+  schedule_turn();  // behind the writes that the listener has queued
+}
+
+void LogFollower::schedule_turn() {
+  if (!follower_.has_backlog() || std::exchange(awaits_turn_, true)) return;
+  turns_->add([weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->awaits_turn_ = false;
+    if (self->follower_.has_backlog()) self->follower_.next_turn();
+    self->advance();
+  });
 }
 
 void LogFollower::send_after_pause(kv::Follower::Request request) {

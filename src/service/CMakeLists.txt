@@ -17,7 +17,7 @@ steward_library(service
     kv/search_commands.cc kv/string_commands.cc kv/message_commands.cc
     access/access_rule.cc access/permit.cc access/rule_table.cc
     messages/broker.cc messages/follower.cc messages/follower_table.cc messages/keyspace_events.cc
-    messages/message_log.cc messages/publisher.cc messages/topic_index.cc
+    messages/message_log.cc messages/publisher.cc messages/topic_index.cc messages/wild_parts.cc
     audit/member_writers.cc kv/long_float.cc kv/member_footprint.cc kv/scan_options.cc
     ${collections}
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
@@ -35,5 +35,8 @@ steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test
   DEPS steward_service HEADERS wire JOINED)
 steward_test(guarded_store
   SOURCES access/permit_test.cc audit/live_store_test.cc messages/broker_test.cc
+    messages/wild_parts_test.cc
     audit/member_writers_test.cc collections/collection_call_test.cc collections/ordered_tree_test.cc
   DEPS steward_service HEADERS wire JOINED)
+steward_test(script_room SOURCES kv/script_room_test.cc DEPS steward_service HEADERS wire
+  SOAK *.IsAsRecorded*)

@@ -58,10 +58,15 @@ TEST_F(GuardedGraph, AScriptIsExecutedAgainUnderItsRuleAndPublishesOnce) {
   const auto channel = follower_.subscribe(kv::Topic::CHANNEL, "a");
   const auto keys = follower_.subscribe(kv::Topic::PREFIX, "secret");
   follower_.run(*service_);
-  run(eve_, {"EVAL",
-             "for _, key in ipairs(redis.call('keys', '*')) do redis.call('del', key) end "
-             "redis.call('set', 'own:n', redis.call('publish', 'a', 'x'))",
-             "0"});
+  kv::Request request;
+  request.ParseFromString(
+      kv_request({{"EVAL",
+                   "for _, key in ipairs(redis.call('keys', '*')) do redis.call('del', key) end "
+                   "redis.call('set', 'own:n', redis.call('publish', 'a', 'x'))",
+                   "0"}},
+                 time_));
+  request.set_login(kv::key_only_login());  // Only a sender that knows of rules gets filtered keys.
+  apply(eve_.key, Provenance().request(request.SerializeAsString(), true));
   regenerate_without_junk();
   ASSERT_FALSE(adopt(regenerated()).has_error());
   run(eve_, {"SET", "secret", "bad"});
@@ -106,10 +111,15 @@ TEST_F(GuardedGraph, AnAdoptionTellsOfEachExpiryOnceAndNoWatchResumesAcrossIt) {
   watch.run(*service_);
   const std::uint64_t position = watch.core.position();
   ASSERT_FALSE(adopt(regenerated()).has_error());
+  follower_.run(*service_);
+  ASSERT_EQ(follower_.seen[expired].size(), kRemovedEachBatch + 1);
+  EXPECT_EQ(follower_.seen[expired].back(), "LOST");
+  const auto again = follower_.subscribe(kv::Topic::CHANNEL, "__keyevent@0__:expired");
+  follower_.run(*service_);
   service_->remove_expired();
   service_->remove_expired();
   follower_.run(*service_);
-  EXPECT_EQ(follower_.seen[expired].size(), kJobs);
+  EXPECT_EQ(follower_.seen[again].size(), kJobs - kRemovedEachBatch);
   watch.run(*service_);
   EXPECT_EQ(watch.core.position(), position);
 }

@@ -85,6 +85,25 @@ bool glob_match(std::string_view pattern, std::string_view text) {
   return pattern.find_first_not_of('*', p) == std::string_view::npos;
 }
 
+std::string_view literal_suffix(std::string_view pattern) {
+  for (;;) {
+    std::size_t at = literal_prefix(pattern).size();
+    if (at == pattern.size()) return pattern;
+    match_one(pattern, at, 0);  // It steps over a star too.
+    pattern.remove_prefix(at);
+  }
+}
+
+bool allows_beginning(std::string_view pattern, std::string_view beginning) {
+  std::size_t at = 0;
+  for (const char c : beginning) {
+    if (at == pattern.size()) return false;
+    if (pattern[at] == '*') return true;
+    if (!match_one(pattern, at, c)) return false;
+  }
+  return true;
+}
+
 Glob::Glob(std::string_view pattern) : pattern_(pattern), stars_(pattern.size() / 64 + 1) {
   for (std::size_t at = 0; at < pattern.size();) {
     if (pattern[at] == '*') {

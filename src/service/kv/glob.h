@@ -16,6 +16,13 @@ inline std::string_view literal_prefix(std::string_view pattern) {
   return pattern.substr(0, pattern.find_first_of("*?[\\"));
 }
 
+// What every text that matches has to end with: the pattern after its last wildcard, class or
+// quoted byte.
+std::string_view literal_suffix(std::string_view pattern);
+
+// Whether the pattern allows a text to begin with these bytes.
+bool allows_beginning(std::string_view pattern, std::string_view beginning);
+
 // Only these bytes of the pattern may be compared again for each byte of the text.
 inline std::size_t bytes_after_star(std::string_view pattern) {
   const std::size_t star = pattern.find('*');

@@ -23,7 +23,8 @@ void run_publish(Keyspace& /*map*/, const Call& call, Value& reply) {
   RequestTrace& trace = *call.setting.trace;
   std::uint64_t count = 0;
   if (!call.setting.is_replay) {
-    count = call.setting.publisher->publish(channel, call.command.args(2), call.work);
+    count = call.setting.publisher->publish(channel, call.command.args(2), call.setting.rules,
+                                            call.work);
   } else if (trace.receivers.size() < call.setting.earlier_receivers.size()) {
     count = call.setting.earlier_receivers[trace.receivers.size()];
   }

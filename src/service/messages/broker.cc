@@ -79,6 +79,12 @@ std::optional<Broker::Slot> Broker::find(BytesView client, const FollowerName& n
 
 Registered Broker::enroll(const Registration& registration, const Caller& caller, UnixMs now) {
   if (!followers_.has_live()) head_.set_next_sweep_ms(now + kSweepMs);
+  Registered answer = apply(registration, caller);
+  answer.set_shares_watches(caller.version.has(Feature::kSharedWatches));
+  return answer;
+}
+
+Registered Broker::apply(const Registration& registration, const Caller& caller) {
   const FollowerName& name = registration.follower();
   const auto slot = find(caller.client, name);
   if (!slot && name.serial() == 0) return open(registration, caller);
@@ -87,12 +93,25 @@ Registered Broker::enroll(const Registration& registration, const Caller& caller
     const FollowerPage& head = followers_.at(*slot).head;
     if (name.revision() == head.name().revision()) return answer_again(*slot, registration, caller);
     if (name.revision() == head.name().revision() + 1) {
+      if (caller.version.has(Feature::kSharedWatches) && begins_watch(registration, caller)) {
+        probe<"watch joins a follower">();
+        announce(Message::MARKER);  // for the same reason as in open()
+      }
       return revise(*slot, registration, caller, log_.end());
     }
   }
   Registered answer;
   answer.set_is_lost(true);
   return answer;
+}
+
+std::optional<Broker::Slot> Broker::add_follower(BytesView client, std::uint64_t id) {
+  head_.set_serials(head_.serials() + 1);
+  FollowerPage head;
+  head.set_client(Bytes(client));
+  head.mutable_name()->set_id(id);
+  head.mutable_name()->set_serial(head_.serials());
+  return followers_.open(head);
 }
 
 Registered Broker::open(const Registration& registration, const Caller& caller) {
@@ -104,7 +123,7 @@ Registered Broker::open(const Registration& registration, const Caller& caller) 
         registration.changes(0).topic().kind() == Topic::PREFIX && position >= log_.first() &&
         position <= log_.end() &&
         followers_.has_watched(caller.client, registration.changes(0).topic().name(), position,
-                               caller.work);
+                               caller.version, caller.work);
     if (!is_held) return refuse_all(registration, kCannotResume);
     probe<"watch resumes from a position">();
   } else if (begins_watch(registration, caller)) {
@@ -112,12 +131,7 @@ Registered Broker::open(const Registration& registration, const Caller& caller) 
     announce(Message::MARKER);
     position = log_.end();
   }
-  head_.set_serials(head_.serials() + 1);
-  FollowerPage head;
-  head.set_client(Bytes(caller.client));
-  head.mutable_name()->set_id(registration.follower().id());
-  head.mutable_name()->set_serial(head_.serials());
-  const auto slot = followers_.open(head);
+  const auto slot = add_follower(caller.client, registration.follower().id());
   if (!slot) return refuse_all(registration, kQuotaExceeded);
   return revise(*slot, registration, caller, position);
 }
@@ -156,10 +170,31 @@ std::optional<std::string> Broker::change(Slot slot, const Subscription& wanted,
     if (auto error = why_forbidden(wanted.topic(), caller)) return error;
     *next.mutable_topic() = canonical(wanted.topic());
     next.set_since(position);
-    if (!followers_.make_room(slot, next.topic())) return std::string(kQuotaExceeded);
+    if (!followers_.make_room(slot, next.topic(), caller.version))
+      return std::string(kQuotaExceeded);
+  }
+  if (!is_wanted(wanted) && wanted.stays_resumable() && known != own.end()) {
+    keep_resumable(slot, known->second, caller);
   }
   followers_.put(slot, next);
   return std::nullopt;
+}
+
+// A lapsed follower takes the subscription over, as if the watch's process had ended. Its changes
+// are then logged until the log has dropped this moment, or the client's key needs the room.
+void Broker::keep_resumable(Slot slot, const Subscription& watch, const Caller& caller) {
+  if (!caller.version.has(Feature::kSharedWatches)) return;
+  if (watch.topic().kind() != Topic::PREFIX || watch.is_revoked()) return;
+  // Nobody asks for this id. It only has to differ from that of the live follower.
+  const auto keeper = add_follower(caller.client, ~followers_.at(slot).head.name().id());
+  if (!keeper) return;
+  probe<"cancelled watch stays resumable">();
+  caller.work += kPricePerEntry;
+  FollowerPage head = followers_.at(*keeper).head;
+  head.set_idle_sweeps(kSweepsUntilLapse);
+  head.set_lapsed_at(log_.end());
+  followers_.set_head(*keeper, head);
+  followers_.put(*keeper, watch);
 }
 
 Registered Broker::answer_again(Slot slot, const Registration& registration,
@@ -238,9 +273,13 @@ void Broker::announce(Message::Kind kind) {
   append({&message, 1});
 }
 
-void Broker::note_adoption(std::uint64_t lowest_rank) {
+void Broker::note_adoption(std::uint64_t lowest_rank, Rules version) {
   head_.set_removed_before(std::max(removed_before(), lowest_rank));
-  if (topics().has_prefixes() || topics().has_awaited_keys()) announce(Message::REPLACED);
+  const bool ends_notifications =
+      version.has(Feature::kAdoptionEndsNotifications) && topics().wants_notifications();
+  if (topics().has_prefixes() || topics().has_awaited_keys() || ends_notifications) {
+    announce(Message::REPLACED);
+  }
 }
 
 void Broker::set_source(std::uint64_t first, std::uint64_t end, BytesView source) {
@@ -283,7 +322,7 @@ void Broker::deliver(Slot slot, std::uint64_t position, const Caller& caller, Lo
     return known->second = permit.may_read(message.key());
   };
   Delivery delivery;
-  for (const std::uint64_t id : topics().matches(slot, message, caller.work)) {
+  for (const std::uint64_t id : topics().matches(slot, message, caller.version, caller.work)) {
     const Subscription& subscription = followers_.at(slot).subscriptions.at(id);
     if (position < subscription.since()) continue;
     if (message.has_key() && !may_read_key(subscription.topic().login())) continue;

@@ -25,6 +25,7 @@ class Broker {
     const RuleTable& rules;
     std::uint64_t& work;
     std::uint64_t& refusals;
+    Rules version;  // of the cluster
   };
 
   explicit Broker(const Records& empty) : log_(empty) {}
@@ -39,7 +40,7 @@ class Broker {
   std::uint64_t end() const { return log_.end(); }
   void append(std::span<const Message> messages);
   // A regenerated state has replaced the keys, whose Deadlines::lowest_rank is given.
-  void note_adoption(std::uint64_t lowest_rank);
+  void note_adoption(std::uint64_t lowest_rank, Rules version);
   std::uint64_t removed_before() const { return head_.removed_before(); }
   // Sets Message.source in the entries from `first` and before `end`.
   void set_source(std::uint64_t first, std::uint64_t end, BytesView source);
@@ -68,11 +69,14 @@ class Broker {
   using Slot = FollowerTable::Slot;
 
   std::optional<Slot> find(BytesView client, const FollowerName& name) const;
+  Registered apply(const Registration& registration, const Caller& caller);
+  std::optional<Slot> add_follower(BytesView client, std::uint64_t id);
   Registered open(const Registration& registration, const Caller& caller);
   Registered revise(Slot slot, const Registration& registration, const Caller& caller,
                     std::uint64_t position);
   std::optional<std::string> change(Slot slot, const Subscription& wanted, const Caller& caller,
                                     std::uint64_t position);
+  void keep_resumable(Slot slot, const Subscription& watch, const Caller& caller);
   Registered answer_again(Slot slot, const Registration& registration, const Caller& caller) const;
   void renew(Slot slot);
   void announce(Message::Kind kind);

@@ -35,6 +35,32 @@ class Messages : public GuardedStoreTest {
     next.run(store_);
     return next.seen[handle];
   }
+  void begin_at_version_8() { store_ = new_store(Rules::first_with(Feature::kMessageLog)); }
+  // It answers the signal and one read, and returns the number of receipts in each turn.
+  std::vector<std::size_t> read_one_page() {
+    using Kind = Follower::Request::Kind;
+    Follower& core = follower_.core;
+    core.on_result(Kind::kSignal, wire::encode_signal(store_.signal(wire::Signal::kMessages)), 0);
+    core.on_result(Kind::kQuery, store_.query_from("gateway", core.take_requests().at(0).payload),
+                   0);
+    for (std::vector<std::size_t> turns;; core.next_turn()) {
+      std::size_t& receipts = turns.emplace_back();
+      const std::vector<Follower::Notice> notices = core.take_notices();
+      for (const Follower::Notice& notice : notices) receipts += notice.handles.size();
+      EXPECT_EQ(core.position(), notices.at(notices.size() - 1).position + 1);
+      if (!core.has_backlog()) return turns;
+      EXPECT_TRUE(core.take_requests().empty());
+    }
+  }
+  // Each of these patterns has its own shape, and weighs 256 bytes.
+  Lines subscribe_costly(int number) {
+    return seen(subscribe(Topic::PATTERN, "?" + std::to_string(10 + number) + Bytes(245, '?')));
+  }
+  void adopt(Rules rules = Rules::newest()) {
+    KvStore regenerated = new_store(rules);
+    regenerated.continue_from(store_);
+    store_ = std::move(regenerated);
+  }
   std::uint64_t logged() { return store_.records_of_state().at(5)->size(); }
 
   TestFollower follower_;
@@ -199,14 +225,114 @@ TEST_F(Messages, ARestoreEndsAllSubscriptions) {
 }
 
 TEST_F(Messages, AQuotaBindsOneKeyAndLapsedFollowersMakeRoom) {
-  const auto costly = [](int i) { return Bytes(246, '?') + std::to_string(10 + i); };
-  for (int i = 0; i < 8; ++i) EXPECT_EQ(seen(subscribe(Topic::PATTERN, costly(i))), Lines());
-  EXPECT_EQ(seen(subscribe(Topic::PATTERN, costly(32))), Lines{"ERR"});
+  for (int i = 0; i < 32; ++i) EXPECT_EQ(subscribe_costly(i), Lines());
+  restart();
+  EXPECT_EQ(subscribe_costly(32), Lines{"ERR"});
   follower_ = {"another"};
-  EXPECT_EQ(seen(subscribe(Topic::PATTERN, costly(32))), Lines());
+  EXPECT_EQ(subscribe_costly(32), Lines());
   let_lapse();
   follower_ = {.core = Follower(50)};
-  EXPECT_EQ(seen(subscribe(Topic::PATTERN, costly(32))), Lines());
+  EXPECT_EQ(subscribe_costly(32), Lines());
+}
+
+TEST_F(Messages, ThePatternsOfACrashedFollowerDoNotBlockTheSameOnes) {
+  for (const std::uint64_t id : {50U, 60U}) {
+    follower_ = {.core = Follower(id)};
+    for (int i = 0; i < 32; ++i) EXPECT_EQ(subscribe_costly(i), Lines());
+  }
+}
+
+TEST_F(Messages, AtVersion8EachPatternCountsUntilTheRaise) {
+  begin_at_version_8();
+  const auto pattern = [](int i) { return Bytes(246, '?') + std::to_string(10 + i); };
+  for (int i = 0; i < 8; ++i) EXPECT_EQ(seen(subscribe(Topic::PATTERN, pattern(i))), Lines());
+  EXPECT_EQ(seen(subscribe(Topic::PATTERN, pattern(8))), Lines{"ERR"});
+  EXPECT_FALSE(follower_.core.shares_watches());
+  EXPECT_EQ(run("gateway", "PUBLISH " + pattern(0) + " x"), "1");
+  store_.set_rules(kNewestRules);
+  EXPECT_EQ(seen(subscribe(Topic::PATTERN, pattern(8))), Lines());
+  EXPECT_TRUE(follower_.core.shares_watches());
+  EXPECT_EQ(run("gateway", "PUBLISH " + pattern(0) + " x"), "1");
+}
+
+TEST_F(Messages, OneReadCoversABurstDespiteIdleSubscriptions) {
+  for (int i = 1000; i < 3000; ++i) {
+    const Bytes number = std::to_string(i);
+    follower_.subscribe(Topic::CHANNEL, "silent");
+    for (const Bytes& pattern : {"b*:session:" + number, "b*:" + number + ":*", "busy" + number}) {
+      follower_.subscribe(Topic::PATTERN, pattern);
+    }
+  }
+  subscribe(Topic::CHANNEL, "busy:session:none");
+  EXPECT_EQ(run("gateway", "PUBSUB NUMPAT"), "6000");
+  for (int i = 0; i < 500; ++i) write({"PUBLISH busy:session:none x"});
+  EXPECT_EQ(read_one_page(), std::vector<std::size_t>{500});
+}
+
+TEST_F(Messages, APageWithManyReceiversTakesSeveralTurns) {
+  constexpr std::size_t kTurn = Follower::kReceiptsPerTurn;
+  for (std::size_t i = 0; i < kTurn / 64; ++i) follower_.subscribe(Topic::CHANNEL, "a");
+  follower_.run(store_);
+  write(Lines(160, "PUBLISH a x"));
+  EXPECT_EQ(read_one_page(), (std::vector{kTurn, kTurn, kTurn / 2}));
+}
+
+TEST_F(Messages, ARenewalIsConfirmedOnlyByItsAnswer) {
+  subscribe(Topic::CHANNEL, "a");
+  follower_.core.renew();
+  Bytes answer;
+  follower_.run(store_, &answer);
+  follower_.core.on_result(Follower::Request::Kind::kUpdate, Error{ErrorCode::kUnknown, ""}, 0);
+  EXPECT_EQ(follower_.core.last_confirmed(), 1U);
+  follower_.run(store_);
+  EXPECT_EQ(follower_.core.last_begun(), 2U);
+  EXPECT_EQ(follower_.core.last_confirmed(), 2U);
+}
+
+TEST_F(Messages, EachWatchOfAFollowerResumesButNotFromBeforeItsBeginning) {
+  subscribe(Topic::PREFIX, "a");
+  const std::uint64_t before = follower_.core.position();
+  write({"SET b unlogged"});
+  subscribe(Topic::PREFIX, "b");
+  const std::uint64_t position = follower_.core.position();
+  write({"SET b 1"});
+  EXPECT_EQ(resumed("gateway", "b", before), Lines{"LOST"});
+  EXPECT_EQ(resumed("gateway", "b", position), Lines{"b=1"});
+}
+
+TEST_F(Messages, ASuspendedWatchResumesUntilTheLogHasPassedIt) {
+  subscribe(Topic::PREFIX, "a");
+  const auto handles = {subscribe(Topic::PREFIX, "b"), subscribe(Topic::PREFIX, "c")};
+  const std::uint64_t position = follower_.core.position();
+  for (const auto handle : handles) follower_.core.suspend(handle);
+  follower_.run(store_);
+  restart();
+  write({"SET b 1"});
+  EXPECT_EQ(resumed("gateway", "b", position), Lines{"b=1"});
+  overflow_log("SET c 1");
+  const std::uint64_t end = store_.signal(wire::Signal::kMessages);
+  write({"SET c 2"});
+  EXPECT_EQ(store_.signal(wire::Signal::kMessages), end);
+}
+
+TEST_F(Messages, AnAdoptionEndsWhatCanMatchKeyspaceNotifications) {
+  const auto ended = {subscribe(Topic::CHANNEL, "__keyevent@0__:del"),
+                      subscribe(Topic::PATTERN, "__key*@?__:a"), subscribe(Topic::PATTERN, "*")};
+  const auto kept = {subscribe(Topic::CHANNEL, "a"), subscribe(Topic::PATTERN, "?1*"),
+                     subscribe(Topic::PATTERN, "__keyspace@1__:*")};
+  restart();
+  adopt();
+  for (const auto handle : ended) EXPECT_EQ(seen(handle), Lines{"LOST"});
+  for (const auto handle : kept) EXPECT_EQ(seen(handle), Lines());
+}
+
+TEST_F(Messages, AtVersion8AnAdoptionEndsOnlyWatches) {
+  begin_at_version_8();
+  const auto events = subscribe(Topic::PATTERN, "*");
+  const auto watch = subscribe(Topic::PREFIX, "a");
+  adopt(Rules::first_with(Feature::kMessageLog));
+  EXPECT_EQ(seen(events), Lines());
+  EXPECT_EQ(seen(watch), Lines{"LOST"});
 }
 
 }  // namespace

@@ -16,9 +16,6 @@ constexpr std::string_view kFellBehind =
 constexpr std::string_view kStateReplaced =
     "LOST an operator has adopted a regenerated state: read the state again";
 
-// One page causes at most about so many pairs of a message and a subscriber.
-constexpr std::uint64_t kMostReceipts = 1 << 18;
-
 Bytes payload_of(const MessagesRequest& inner) {
   kv::Request request;
   request.set_messages(inner.SerializeAsString());
@@ -90,6 +87,12 @@ bool Follower::drain(Handle handle) {
   group.draining.insert(handle);
   changed_.insert(by_handle_.at(handle));
   return true;
+}
+
+bool Follower::suspend(Handle handle) {
+  if (!by_handle_.contains(handle)) return false;
+  groups_.at(by_handle_.at(handle)).stays_resumable = true;
+  return unsubscribe(handle);
 }
 
 void Follower::drop(Handle handle) {
@@ -169,6 +172,7 @@ void Follower::start_anew(std::string_view error) {
   release_leaving();
   registration_.reset();
   resumes_at_.reset();
+  backlog_.clear();
   for (auto& [id, group] : groups_) {
     changed_.insert(id);
     group.was_sent = false;
@@ -193,11 +197,12 @@ std::vector<Follower::Request> Follower::take_requests() {
     *inner.mutable_registration() = registration_->registration;
     requests.push_back({.payload = payload_of(inner), .pause = updates_.pause});
   }
-  if (is_open && position_ < known_end_ && !std::exchange(queries_.is_busy, true)) {
+  if (is_open && position_ < known_end_ && !has_backlog() &&
+      !std::exchange(queries_.is_busy, true)) {
     LogRange& range = *inner.mutable_range();
     *range.mutable_follower() = name_;
     range.set_from(position_);
-    range.set_until(std::min(known_end_, position_ + 1 + kMostReceipts / (1 + by_handle_.size())));
+    range.set_until(known_end_);
     requests.push_back({Request::Kind::kQuery, payload_of(inner), sequence_, 0, queries_.pause});
   }
   if (is_open && !std::exchange(awaits_signal_, true)) {
@@ -208,6 +213,7 @@ std::vector<Follower::Request> Follower::take_requests() {
 
 void Follower::begin_registration() {
   is_renewal_due_ = false;
+  ++last_begun_;
   Pending& pending = registration_.emplace(Pending());
   Registration& registration = pending.registration;
   *registration.mutable_follower() = name_;
@@ -228,6 +234,7 @@ void Follower::begin_registration() {
     std::ranges::copy(std::exchange(group.joining, {}), std::back_inserter(pending.joining));
     std::ranges::copy(std::exchange(group.leaving, {}), std::back_inserter(pending.leaving));
     if (!group.members.empty()) continue;
+    change.set_stays_resumable(group.stays_resumable);
     forget_topic(id);
     groups_.erase(id);
   }
@@ -264,6 +271,8 @@ void Follower::on_registered(const Result<MessagesResponse>& response) {
   known_end_ = std::max(known_end_, answer.position());
   name_.set_serial(answer.serial());
   name_.set_revision(done.registration.follower().revision());
+  last_confirmed_ = last_begun_;
+  shares_watches_ = answer.shares_watches();
   updates_.pause = queries_.pause = 0ms;
   std::erase_if(done.joining, [this](Handle handle) { return !by_handle_.contains(handle); });
   for (const Handle handle : done.joining) {
@@ -298,29 +307,44 @@ void Follower::on_page(const Result<MessagesResponse>& response) {
   const LogPage& page = response->page();
   if (page.is_lost()) return start_anew(kFellBehind);
   for (const GroupId id : page.revoked()) end_group(id, kSubscriptionRevoked);
-  for (const Delivery& delivery : page.deliveries()) deliver(delivery);
-  // A watch that has ended must not tell a position behind what it has missed.
   if (by_handle_.empty() || page.next() <= position_) return queries_.back_off();
-  position_ = page.next();
-  release_drained();
   queries_.pause = 0ms;
+  backlog_.assign(page.deliveries().begin(), page.deliveries().end());
+  page_end_ = page.next();
+  next_turn();
 }
 
-void Follower::deliver(const Delivery& delivery) {
+void Follower::next_turn() {
+  for (std::size_t receipts = 0; has_backlog() && receipts < kReceiptsPerTurn;) {
+    receipts += deliver(backlog_.front());
+    backlog_.pop_front();
+  }
+  // A watch that has ended must not tell a position behind what it has missed.
+  if (by_handle_.empty()) return;
+  position_ = has_backlog() ? backlog_.front().position() : page_end_;
+  release_drained();
+}
+
+// Returns the number of members that it has considered.
+std::size_t Follower::deliver(const Delivery& delivery) {
+  std::size_t members = 0;
   std::vector<Handle> handles;
   for (const GroupId id : delivery.subscriptions()) {
     if (!groups_.contains(id)) continue;
     for (const auto& [handle, since] : groups_.at(id).members) {
+      ++members;
       const auto last = drained_at_.find(handle);
       if (last != drained_at_.end() && last->second <= delivery.position()) continue;
       if (since && *since <= delivery.position()) handles.push_back(handle);
     }
   }
-  if (delivery.message().kind() == Message::REPLACED)
-    return end(std::move(handles), kStateReplaced);
-  if (handles.empty()) return;
-  notices_.push_back(
-      {Notice::Kind::kMessage, std::move(handles), delivery.position(), delivery.message()});
+  if (delivery.message().kind() == Message::REPLACED) {
+    end(std::move(handles), kStateReplaced);
+  } else if (!handles.empty()) {
+    notices_.push_back(
+        {Notice::Kind::kMessage, std::move(handles), delivery.position(), delivery.message()});
+  }
+  return members;
 }
 
 }  // namespace steward::kv

@@ -4,7 +4,9 @@
 // Not thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -24,6 +26,9 @@ namespace steward::kv {
 class Follower {
  public:
   using Handle = std::uint64_t;  // of one local subscriber to one topic; never 0 or used twice
+
+  // A turn ends once it has made so many pairs of a message and a subscriber.
+  static constexpr std::size_t kReceiptsPerTurn = 1 << 18;
 
   // At most one of each kind is outstanding. Payloads are never wrapped for accountability.
   struct Request {
@@ -47,7 +52,8 @@ class Follower {
     std::string error = {};
   };
 
-  // `id` is random. With `resumes_at`, the only subscription is one to a prefix.
+  // `id` is random. With `resumes_at`, the only subscription is one to a prefix until that is
+  // confirmed.
   explicit Follower(std::uint64_t id, std::optional<std::uint64_t> resumes_at = std::nullopt);
 
   Handle subscribe(const Topic& topic);
@@ -56,10 +62,16 @@ class Follower {
   // The same, but kUnsubscribed comes only after all messages that are ordered before this change.
   // If they cannot be had, kEnded comes instead.
   bool drain(Handle handle);
+  // As unsubscribe(), but a later watch can resume from this one's positions if shares_watches().
+  bool suspend(Handle handle);
   // The host calls it every kRenewalPeriod.
   void renew() { is_renewal_due_ = true; }
   // The host calls it once for each request.
   void on_result(Request::Kind kind, const Result<Bytes>& result, Sequence sequence);
+  // A page with many receivers takes several turns, and the next read waits for them. While there
+  // is a backlog, the host lets its subscribers write what they have, and then calls next_turn().
+  bool has_backlog() const { return !backlog_.empty(); }
+  void next_turn();
 
   std::vector<Request> take_requests();
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
@@ -69,6 +81,11 @@ class Follower {
   std::uint64_t position() const { return position_; }
   // A read at this sequence number sees the writes that have caused those messages.
   Sequence sequence() const { return sequence_; }
+  // Registrations and renewals are numbered from 1, and one that is repeated keeps its number.
+  std::uint64_t last_begun() const { return last_begun_; }
+  std::uint64_t last_confirmed() const { return last_confirmed_; }
+  // Whether the servers have said that each of several prefixes of one follower can be resumed.
+  bool shares_watches() const { return shares_watches_; }
 
  private:
   using GroupId = std::uint64_t;  // It is also the id of the group's subscription.
@@ -81,6 +98,7 @@ class Follower {
     std::vector<Handle> leaving = {};                             // likewise
     bool was_sent = false;
     std::set<Handle> draining = {};  // These members are no longer counted.
+    bool stays_resumable = false;
   };
   // It is repeated until it has an answer.
   struct Pending {
@@ -101,7 +119,7 @@ class Follower {
   void on_registered(const Result<MessagesResponse>& response);
   void on_failed_registration(const Error& error);
   void on_page(const Result<MessagesResponse>& response);
-  void deliver(const Delivery& delivery);
+  std::size_t deliver(const Delivery& delivery);
   void drop(Handle handle);
   void forget_topic(GroupId id);
   void end(std::vector<Handle> handles, std::string_view error);
@@ -124,7 +142,12 @@ class Follower {
   Channel queries_;
   bool awaits_signal_ = false;
   bool is_renewal_due_ = false;
+  bool shares_watches_ = false;
+  std::uint64_t last_begun_ = 0;
+  std::uint64_t last_confirmed_ = 0;
   Handle last_handle_ = 0;
+  std::deque<Delivery> backlog_;  // the rest of the last page
+  std::uint64_t page_end_ = 0;
   std::uint64_t position_ = 0;
   std::uint64_t known_end_ = 0;
   Sequence sequence_ = 0;

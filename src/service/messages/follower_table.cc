@@ -10,11 +10,6 @@ namespace {
 
 std::size_t weight_of(const Topic& topic) { return 64 + topic.ByteSizeLong(); }
 
-std::size_t wild_weight_of(const Topic& topic) {
-  const bool is_empty_pattern = topic.kind() == Topic::PATTERN && topic.name().empty();
-  return wild_part(topic).empty() && !is_empty_pattern ? 0 : 8 + wild_part(topic).size();
-}
-
 }  // namespace
 
 std::optional<FollowerTable::Slot> FollowerTable::find(BytesView client, std::uint64_t id) const {
@@ -25,19 +20,19 @@ std::optional<FollowerTable::Slot> FollowerTable::find(BytesView client, std::ui
   return found->second;
 }
 
-// A watch has one subscription, so the first of each follower is enough.
 bool FollowerTable::has_watched(BytesView client, BytesView prefix, std::uint64_t position,
-                                std::uint64_t& work) const {
-  constexpr std::uint64_t kPricePerFollower = 128;
+                                Rules rules, std::uint64_t& work) const {
+  constexpr std::uint64_t kPricePerSubscription = 128;
   const auto usage = usage_.find(client);
   if (usage == usage_.end()) return false;
   for (const auto& [id, slot] : usage->second.followers) {
-    work += kPricePerFollower;
-    if (at(slot).subscriptions.empty()) continue;
-    const Subscription& one = at(slot).subscriptions.begin()->second;
-    if (one.topic().kind() == Topic::PREFIX && prefix.starts_with(one.topic().name()) &&
-        !one.is_revoked() && one.since() <= position) {
-      return true;
+    for (const auto& [number, one] : at(slot).subscriptions) {
+      work += kPricePerSubscription;
+      if (one.topic().kind() == Topic::PREFIX && prefix.starts_with(one.topic().name()) &&
+          !one.is_revoked() && one.since() <= position) {
+        return true;
+      }
+      if (!rules.has(Feature::kSharedWatches)) break;  // Each watch has a follower of its own.
     }
   }
   return false;
@@ -53,10 +48,15 @@ std::optional<FollowerTable::Slot> FollowerTable::open(const FollowerPage& head)
   return slot;
 }
 
-bool FollowerTable::make_room(Slot live, const Topic& topic) {
+bool FollowerTable::make_room(Slot live, const Topic& topic, Rules rules) {
   const Usage& usage = usage_.at(at(live).head.client());
   const auto has_lapsed = [this](Slot slot) { return at(slot).head.has_lapsed_at(); };
-  while (usage.wild_bytes + wild_weight_of(topic) > kMaxWildBytes) {
+  const auto has_too_many_wildcards = [&] {
+    return rules.has(Feature::kFairPatternQuota)
+               ? usage.shapes.bytes_with(topic) > WildQuota::kBytesOfKey
+               : usage.wild_bytes + wild_weight_of(topic) > kMaxWildBytes;
+  };
+  while (has_too_many_wildcards()) {
     const auto lapsed = std::ranges::find_if(usage.with_wild_parts, has_lapsed);
     if (lapsed == usage.with_wild_parts.end()) return false;
     remove(*lapsed);
@@ -125,6 +125,7 @@ void FollowerTable::add_to_index(Slot slot, const Subscription& subscription) {
   Entry& entry = entries_.at(slot);
   Usage& usage = usage_.at(entry.head.client());
   usage.bytes += weight_of(subscription.topic());
+  usage.shapes.add(subscription.topic());
   usage.wild_bytes += wild_weight_of(subscription.topic());
   entry.wild_bytes += wild_weight_of(subscription.topic());
   if (entry.wild_bytes > 0) usage.with_wild_parts.insert(slot);
@@ -140,6 +141,7 @@ void FollowerTable::remove_from_index(Slot slot, const Subscription& subscriptio
   Entry& entry = entries_.at(slot);
   Usage& usage = usage_.at(entry.head.client());
   usage.bytes -= weight_of(subscription.topic());
+  usage.shapes.remove(subscription.topic());
   usage.wild_bytes -= wild_weight_of(subscription.topic());
   entry.wild_bytes -= wild_weight_of(subscription.topic());
   if (entry.wild_bytes == 0) usage.with_wild_parts.erase(slot);

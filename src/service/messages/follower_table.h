@@ -21,7 +21,8 @@ class FollowerTable {
   using Slot = TopicIndex::Slot;
 
   static constexpr Slot kSlots = 1 << 18;
-  // These three are for each client key, and are part of Feature::kMessageLog.
+  // These three are for each client key, and are part of Feature::kMessageLog. With
+  // Feature::kFairPatternQuota, WildQuota replaces the third.
   static constexpr std::size_t kMaxFollowers = 1024;
   static constexpr std::size_t kMaxBytes = 4 << 20;      // of topics, with 64 more for each
   static constexpr std::size_t kMaxWildBytes = 2 << 10;  // of wild parts, with 8 more for each
@@ -39,12 +40,12 @@ class FollowerTable {
   const TopicIndex& index() const { return index_; }
   bool has_live() const { return entries_.size() > lapsed_; }
   // Whether the changes of all keys with this prefix were logged for the client from there on.
-  bool has_watched(BytesView client, BytesView prefix, std::uint64_t position,
+  bool has_watched(BytesView client, BytesView prefix, std::uint64_t position, Rules rules,
                    std::uint64_t& work) const;
 
   // To stay within the quota, these two remove lapsed followers of the same client.
   std::optional<Slot> open(const FollowerPage& head);
-  bool make_room(Slot live, const Topic& topic);
+  bool make_room(Slot live, const Topic& topic, Rules rules);
 
   void set_head(Slot slot, const FollowerPage& head);
   // It adds or replaces the subscription, or removes it if it is not wanted.
@@ -64,6 +65,7 @@ class FollowerTable {
     std::set<Slot> with_wild_parts;
     std::size_t bytes = 0;
     std::size_t wild_bytes = 0;
+    WildQuota shapes;
   };
 
   void insert(Slot slot, const FollowerPage& head);

@@ -20,10 +20,11 @@ Publisher::Publisher(Keyspace& map, Broker& broker)
   if (broker.has_followers()) map.observe(this);
 }
 
-std::uint64_t Publisher::publish(BytesView channel, BytesView value, std::uint64_t& work) {
+std::uint64_t Publisher::publish(BytesView channel, BytesView value, Rules rules,
+                                 std::uint64_t& work) {
   if (!broker_.topics().wants_channel(channel)) return 0;
   add(Message::PUBLISHED, channel).set_value(Bytes(value));
-  return broker_.topics().receivers(channel, work);
+  return broker_.topics().receivers(channel, rules, work);
 }
 
 void Publisher::commit() {

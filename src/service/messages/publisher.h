@@ -24,7 +24,7 @@ class Publisher final : private WriteObserver {
   // The names of events depend on the command. `name` is that of its row.
   void begin_command(std::string_view name) { command_ = name; }
   // Returns the number of receivers.
-  std::uint64_t publish(BytesView channel, BytesView value, std::uint64_t& work);
+  std::uint64_t publish(BytesView channel, BytesView value, Rules rules, std::uint64_t& work);
   void set_events(KeyspaceEvents events) { events_ = events; }
 
   // A script cannot change the setting, so the number of messages is its savepoint.

@@ -4,22 +4,18 @@
 #include <set>
 
 #include "service/kv/glob.h"
+#include "service/messages/keyspace_events.h"
 
 namespace steward::kv {
 namespace {
 
 constexpr std::uint64_t kPricePerTopic = 64;
 
-// A pattern without any wildcard keeps its last byte as its wild part, so that it has to end there.
-BytesView beginning_of(const Topic& topic) {
-  const BytesView name = topic.name();
-  if (topic.kind() != Topic::PATTERN || name.empty()) return name;
-  return literal_prefix(name.substr(0, name.size() - 1));
-}
-
-bool is_plain(const Topic& topic) {
-  return topic.kind() != Topic::PATTERN ||
-         BytesView(topic.name()).substr(beginning_of(topic).size()) == "*";
+bool can_match_notifications(const Topic& topic) {
+  return std::ranges::any_of(std::array{kKeyspaceChannel, kKeyeventChannel}, [&](BytesView start) {
+    if (topic.kind() == Topic::PATTERN) return allows_beginning(topic.name(), start);
+    return topic.kind() == Topic::CHANNEL && topic.name().starts_with(start);
+  });
 }
 
 // Calls visit(node, rest of the text) for each node whose name begins the text, the longest first.
@@ -54,31 +50,36 @@ bool matches_wild(BytesView part, BytesView rest, std::uint64_t& work) {
 
 }  // namespace
 
-BytesView wild_part(const Topic& topic) {
-  return is_plain(topic) ? BytesView() : BytesView(topic.name()).substr(beginning_of(topic).size());
-}
-
 void TopicIndex::add(const Topic& topic, Ref ref, std::uint64_t counted) {
   if (topic.kind() == Topic::PREFIX) prefixes_.insert(ref);
   if (topic.kind() == Topic::KEY) awaited_.insert(ref);
+  if (can_match_notifications(topic)) notified_.insert(ref);
   Node& node = of(topic.kind())[Bytes(beginning_of(topic))];
   if (is_plain(topic)) {
     node.plain[ref] = counted;
     node.counted += counted;
   } else {
     node.wild[ref] = {Bytes(wild_part(topic)), counted};
+    node.wild_by_follower[ref.first].add(wild_part(topic), ref, counted);
+    if (counted > 0) node.counted_wild.add(wild_part(topic), ref, counted);
   }
 }
 
 void TopicIndex::remove(const Topic& topic, Ref ref) {
   prefixes_.erase(ref);
   awaited_.erase(ref);
+  notified_.erase(ref);
   Nodes& nodes = of(topic.kind());
   const auto found = nodes.find(beginning_of(topic));
   if (found == nodes.end()) return;
   Node& node = found->second;
   if (const auto plain = node.plain.extract(ref)) node.counted -= plain.mapped();
-  node.wild.erase(ref);
+  if (node.wild.erase(ref) > 0) {
+    node.counted_wild.remove(wild_part(topic), ref);
+    WildIndex& own = node.wild_by_follower.at(ref.first);
+    own.remove(wild_part(topic), ref);
+    if (own.empty()) node.wild_by_follower.erase(ref.first);
+  }
   if (node.plain.empty() && node.wild.empty()) nodes.erase(found);
 }
 
@@ -88,7 +89,26 @@ bool TopicIndex::wants_channel(BytesView channel) const {
 
 bool TopicIndex::wants_key(BytesView key) const { return has_beginning(of(Topic::PREFIX), key); }
 
-std::vector<std::uint64_t> TopicIndex::matches(Slot follower, const Message& message,
+std::vector<std::uint64_t> TopicIndex::wild_matches(const Node& node, Slot follower, BytesView rest,
+                                                    Rules rules, std::uint64_t& work) {
+  std::vector<std::uint64_t> ids;
+  const auto own = node.wild_by_follower.find(follower);
+  if (own == node.wild_by_follower.end()) return ids;
+  if (!rules.has(Feature::kFairPatternQuota)) {
+    const auto end = node.wild.lower_bound({follower + 1, 0});
+    for (auto one = node.wild.lower_bound({follower, 0}); one != end; ++one) {
+      if (matches_wild(one->second.part, rest, work)) ids.push_back(one->first.second);
+    }
+    return ids;
+  }
+  for (const WildIndex::Members* members : own->second.matching(rest, work)) {
+    for (const auto& [ref, counted] : members->refs) ids.push_back(ref.second);
+  }
+  std::ranges::sort(ids);
+  return ids;
+}
+
+std::vector<std::uint64_t> TopicIndex::matches(Slot follower, const Message& message, Rules rules,
                                                std::uint64_t& work) const {
   std::vector<std::uint64_t> ids;
   const Ref first(follower, 0);
@@ -97,9 +117,8 @@ std::vector<std::uint64_t> TopicIndex::matches(Slot follower, const Message& mes
     work += kPricePerTopic;
     std::for_each(node.plain.lower_bound(first), node.plain.lower_bound(end),
                   [&](const auto& one) { ids.push_back(one.first.second); });
-    std::for_each(node.wild.lower_bound(first), node.wild.lower_bound(end), [&](const auto& one) {
-      if (matches_wild(one.second.part, rest, work)) ids.push_back(one.first.second);
-    });
+    for (const std::uint64_t id : wild_matches(node, follower, rest, rules, work))
+      ids.push_back(id);
     return false;
   };
   const auto collect_exact = [&](const Nodes& nodes) {
@@ -118,18 +137,25 @@ std::vector<std::uint64_t> TopicIndex::matches(Slot follower, const Message& mes
     find_beginning(of(Topic::PREFIX), message.name(), work, collect);
   } else if (kind == Message::READY) {
     collect_exact(of(Topic::KEY));
+  } else if (kind == Message::REPLACED) {
+    collect_all(prefixes_);
+    collect_all(awaited_);
+    if (rules.has(Feature::kAdoptionEndsNotifications)) collect_all(notified_);
   } else if (kind != Message::MARKER) {
     collect_all(prefixes_);
-    if (kind == Message::REPLACED) collect_all(awaited_);
   }
   work += kPricePerTopic * ids.size();
   return ids;
 }
 
-std::uint64_t TopicIndex::receivers(BytesView channel, std::uint64_t& work) const {
+std::uint64_t TopicIndex::receivers(BytesView channel, Rules rules, std::uint64_t& work) const {
   std::uint64_t count = subscribers(channel);
   find_beginning(of(Topic::PATTERN), channel, work, [&](const Node& node, BytesView rest) {
     count += node.counted;
+    if (rules.has(Feature::kFairPatternQuota)) {
+      for (const auto* members : node.counted_wild.matching(rest, work)) count += members->counted;
+      return false;
+    }
     for (const auto& [ref, wild] : node.wild) {
       if (wild.counted > 0 && matches_wild(wild.part, rest, work)) count += wild.counted;
     }

@@ -11,13 +11,11 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/features.h"
 #include "service/messages/messages.pb.h"
+#include "service/messages/wild_parts.h"
 
 namespace steward::kv {
-
-// The part of a pattern that has to be matched byte by byte. Other topics have none, and neither
-// has a pattern that only ends in a star.
-BytesView wild_part(const Topic& topic);
 
 class TopicIndex {
  public:
@@ -34,15 +32,17 @@ class TopicIndex {
   bool has_prefixes() const { return !prefixes_.empty(); }
   bool is_awaited(BytesView key) const { return of(Topic::KEY).contains(key); }
   bool has_awaited_keys() const { return !awaited_.empty(); }
+  bool wants_notifications() const { return !notified_.empty(); }
 
   // The ids of this follower's subscriptions that match, in the order of delivery.
-  std::vector<std::uint64_t> matches(Slot follower, const Message& message,
+  std::vector<std::uint64_t> matches(Slot follower, const Message& message, Rules rules,
                                      std::uint64_t& work) const;
 
-  std::uint64_t receivers(BytesView channel, std::uint64_t& work) const;  // as PUBLISH replies
-  std::uint64_t subscribers(BytesView channel) const;                     // without patterns
-  std::vector<BytesView> channels(std::uint64_t& work) const;             // that have subscribers
-  std::uint64_t count_patterns(std::uint64_t& work) const;                // likewise
+  // The number with which PUBLISH replies.
+  std::uint64_t receivers(BytesView channel, Rules rules, std::uint64_t& work) const;
+  std::uint64_t subscribers(BytesView channel) const;          // without patterns
+  std::vector<BytesView> channels(std::uint64_t& work) const;  // that have subscribers
+  std::uint64_t count_patterns(std::uint64_t& work) const;     // likewise
 
  private:
   struct Wild {
@@ -54,15 +54,21 @@ class TopicIndex {
     std::map<Ref, std::uint64_t> plain;
     std::uint64_t counted = 0;  // the sum over `plain`
     std::map<Ref, Wild> wild;
+    // These two index `wild`, for publishers and for readers. A reader pays only for its own.
+    WildIndex counted_wild;
+    std::map<Slot, WildIndex> wild_by_follower;
   };
   using Nodes = std::map<Bytes, Node, std::less<>>;
 
+  static std::vector<std::uint64_t> wild_matches(const Node& node, Slot follower, BytesView rest,
+                                                 Rules rules, std::uint64_t& work);
   const Nodes& of(Topic::Kind kind) const { return nodes_.at(static_cast<std::size_t>(kind)); }
   Nodes& of(Topic::Kind kind) { return nodes_.at(static_cast<std::size_t>(kind)); }
 
   std::array<Nodes, Topic::Kind_ARRAYSIZE> nodes_;
   std::set<Ref> prefixes_;
   std::set<Ref> awaited_;
+  std::set<Ref> notified_;  // These channels and patterns can match keyspace notifications.
 };
 
 }  // namespace steward::kv

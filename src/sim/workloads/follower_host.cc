@@ -17,6 +17,7 @@ constexpr std::array kChannelsAndPatterns = {"a0",
                                              "b0",
                                              "a*",
                                              "b?",
+                                             "?0",
                                              "?1",
                                              "__keyspace@0__:@a0",
                                              "__keyspace@0__:@*",
@@ -77,14 +78,23 @@ void FollowerHost::act() {
     const Duration stall = random_.below(6) == 0 ? kLongestStall : random_.between(500ms, 3s);
     stalled_until_ = site_.env.events.now() + stall;
   } else if (role_ == Role::kWatch) {
-    if (choice == 1) return leave(some->first);
-    if (choice < 5 && some->second.is_subscribed()) resume();
+    act_as_watch(choice, some->first);
   } else if (choice < 4 && some->second.is_subscribed() && !some->second.is_draining()) {
     some->second.begins_to_drain();
     follower_.drain(some->first);
   } else if (choice < 6) {
     leave(some->first);
   } else if (choice < 24 && subscribers_.size() < kMostSubscribers) {
+    join();
+  }
+}
+
+void FollowerHost::act_as_watch(std::uint64_t choice, Follower::Handle handle) {
+  if (choice == 1) return leave(handle);
+  if (choice < 5) {
+    const bool has_begun = follower_.position() >= last_subscribed_at_;
+    if (has_begun && subscribers_.at(handle).is_subscribed()) resume(handle);
+  } else if (choice < 10 && follower_.shares_watches() && subscribers_.size() < kMostSubscribers) {
     join();
   }
 }
@@ -102,9 +112,11 @@ void FollowerHost::join() {
   kv::Topic topic;
   *topic.mutable_login() = draw_login(random_);
   if (role_ == Role::kWatch) {
-    if (!follower_.is_idle()) return;
-    restart(std::nullopt);
-    wanted_since_.clear();
+    if (subscribers_.empty()) {
+      if (!follower_.is_idle()) return;
+      restart(std::nullopt);
+      wanted_since_.clear();
+    }
     topic.set_kind(kv::Topic::PREFIX);
     topic.set_name(kWatchedPrefixes.at(random_.below(kWatchedPrefixes.size())));
   } else {
@@ -126,11 +138,15 @@ void FollowerHost::restart(std::optional<std::uint64_t> position) {
   is_resuming_ = position.has_value();
 }
 
-void FollowerHost::resume() {
-  auto watch = subscribers_.extract(subscribers_.begin());
-  follower_.unsubscribe(watch.key());
+// The earlier follower either cancels the watch, or is abandoned as in a crash.
+void FollowerHost::resume(Follower::Handle handle) {
+  auto watch = subscribers_.extract(handle);
+  while (!subscribers_.empty()) leave(subscribers_.begin()->first);
+  const bool cancels = follower_.shares_watches() && random_.below(2) == 0;
+  cancels ? follower_.suspend(handle) : follower_.unsubscribe(handle);
   for (const Follower::Request& request : follower_.take_requests()) {
-    if (request.kind == Follower::Request::Kind::kUpdate) farewells_.push_back(request.payload);
+    if (request.kind != Follower::Request::Kind::kUpdate) continue;
+    cancels ? send(request) : farewells_.push_back(request.payload);
   }
   restart(follower_.position());
   watch.mapped().suspend();
@@ -204,6 +220,7 @@ void FollowerHost::hear(const Follower::Notice& notice, Follower::Handle handle,
     subscribers_.erase(handle);
   } else if (registered) {
     check.subscribed(*registered);
+    last_subscribed_at_ = notice.position;
   } else {
     site_.order.violation(who + " is confirmed without a registration in the order");
   }

@@ -1,7 +1,7 @@
 // A process that runs the real kv::Follower, and passes its notices to a SubscriberCheck for each
 // subscriber. As a gateway, it has subscribers that come and go. As a watch, it follows one prefix,
-// and sometimes dies and resumes. Both stall now and then. It is a violation if a subscription ends
-// without a reason. It does not move.
+// or several if the servers allow that, and sometimes dies and resumes one. Both stall now and
+// then. It is a violation if a subscription ends without a reason. It does not move.
 #pragma once
 
 #include <cstddef>
@@ -34,11 +34,12 @@ class FollowerHost {
 
   void tick();
   void act();
+  void act_as_watch(std::uint64_t choice, Follower::Handle handle);
   void wind_down(bool has_read_all);
   void join();
   void leave(Follower::Handle handle);
   void restart(std::optional<std::uint64_t> position);
-  void resume();
+  void resume(Follower::Handle handle);
   void send_requests();
   void send(const Follower::Request& request);
   void later(Duration delay, std::uint64_t life, const std::function<void()>& work);
@@ -60,6 +61,7 @@ class FollowerHost {
   // It cannot be lost while the log holds its position from before its last answered registration.
   std::uint64_t safe_position_ = 0;
   std::uint64_t position_at_registration_ = 0;
+  std::uint64_t last_subscribed_at_ = 0;  // a position
   std::vector<Bytes> farewells_;  // These updates end the registrations of its earlier lives.
   bool is_resuming_ = false;
   Duration stalled_until_{0};
