@@ -22,6 +22,11 @@ Result<kv::Response> submit_store_order(const SiteClientOptions& options, kv::Re
   if (!result) return result.error();
   kv::Response response;
   if (!response.ParseFromString(*result)) return bad_input("the servers' answer makes no sense");
+  if (response.stop() != kv::STOP_NONE) {
+    return Error{ErrorCode::kUnavailable,
+                 "nothing was done, because the servers have postponed this key's request: try "
+                 "again, or use a less busy --client"};
+  }
   for (const kv::Value& value : response.values()) {
     if (value.has_error()) return bad_input("the servers answer: " + value.error());
   }
