@@ -17,9 +17,11 @@
 #include "service/access/rule_table.h"
 #include "service/audit/provenance.h"
 #include "service/kv/command_table.h"
+#include "service/kv/reply.h"
 #include "service/kv/request_runner.h"
 #include "service/kv/request_timing.h"
 #include "service/kv/sender_clock.h"
+#include "wire/limits.h"
 
 namespace steward {
 namespace {
@@ -53,6 +55,14 @@ Result<CommandReply> decode_reply(const kv::Response& response) {
   }
   if (response.values(0).has_error()) return bad_input(response.values(0).error());
   return reply_of(response.values(0));
+}
+
+// Without a reservation, a spent budget comes as an error. A script could return the same text, but
+// scripts always keep their reservation.
+kv::Stop stop_of(const kv::Request& request, const kv::Response& response) {
+  const bool is_spent = request.reserved_bytes() == 0 && response.values_size() == 1 &&
+                        response.values(0).error() == kv::kTooMuchWork;
+  return is_spent ? kv::STOP_BUDGET_SPENT : response.stop();
 }
 
 crypto::Unlock unlock_with(const std::string& file) {
@@ -130,6 +140,8 @@ class Client::Impl {
   void command(std::vector<Bytes> words, Done<CommandReply> done) {
     const auto pending = std::make_shared<PendingCommand>(context_, std::move(done));
     pending->request.set_login(kv::key_only_login());
+    // Servers name their reason to stop only if a request has a reservation.
+    pending->request.set_reserved_bytes(limits::kMaxResultBytes);
     kv::Command& command = *pending->request.add_commands();
     for (Bytes& word : words) command.add_args(std::move(word));
     if (const auto problem = kv::check_call(command, Rules::newest()))
@@ -140,7 +152,7 @@ class Client::Impl {
   Watches& watches() { return *watches_; }
 
  private:
-  // A command that may have to be repeated until agreed time has caught up.
+  // A command that may have to be repeated because servers stop before it.
   struct PendingCommand {
     PendingCommand(boost::asio::io_context& context, Done<CommandReply> then)
         : timer(context), done(std::move(then)) {}
@@ -179,21 +191,31 @@ class Client::Impl {
   void take(const std::shared_ptr<PendingCommand>& pending, const Bytes& result) {
     kv::Response response;
     if (!response.ParseFromString(result)) response.Clear();
-    if (response.stop() == kv::STOP_NEEDS_TRACKING && !std::exchange(pending->is_tracked, true)) {
-      return send(pending);
+    static_assert(kv::Stop_MAX == kv::STOP_NEEDS_TRACKING, "each reason to stop needs a case here");
+    switch (static_cast<int>(stop_of(pending->request, response))) {
+      case kv::STOP_NEEDS_ROOM:  // The request has reserved the largest result already.
+        return pending->done(bad_input(std::string(kv::kReplyTooLarge)));
+      case kv::STOP_BUDGET_SPENT:  // The next batch has a new budget.
+        if (std::chrono::steady_clock::now() - pending->begun < deadline_) return send(pending);
+        return pending->done(
+            Error{ErrorCode::kUnavailable,
+                  "nothing was done, because other requests of this client's key used up its "
+                  "budget of work until the deadline: send fewer at once, or use another key"});
+      case kv::STOP_NEEDS_SCAN:  // Unlike a series of SCANs, an unreserved KEYS shows one state.
+        if (pending->request.reserved_bytes() == 0) break;
+        pending->request.clear_reserved_bytes();
+        return send(pending);
+      case kv::STOP_AWAITS_TIME:
+        pending->timing.note(response);
+        if (!pending->timing.has_given_up()) return attempt(pending);
+        return pending->done(Error{ErrorCode::kUnavailable, pending->timing.why("client")});
+      case kv::STOP_NEEDS_TRACKING:
+        if (std::exchange(pending->is_tracked, true)) break;
+        return send(pending);
+      default:
+        break;
     }
-    // Other requests of this client's key have spent the budget of that batch. The next has its
-    // own. A script could return the same text itself.
-    const bool is_script = kv::find_command(pending->request.commands(0).args(0))->runs_script();
-    if (!is_script && response.values_size() == 1 &&
-        response.values(0).error() == kv::kTooMuchWork &&
-        std::chrono::steady_clock::now() - pending->begun < deadline_) {
-      return send(pending);
-    }
-    if (response.stop() != kv::STOP_AWAITS_TIME) return pending->done(decode_reply(response));
-    pending->timing.note(response);
-    if (!pending->timing.has_given_up()) return attempt(pending);
-    pending->done(Error{ErrorCode::kUnavailable, pending->timing.why("client")});
+    pending->done(decode_reply(response));
   }
 
   boost::asio::io_context context_{1};
