@@ -6,6 +6,7 @@
 // functions may be called from any thread; none throws.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -71,6 +72,10 @@ class Watch {
   // The callback has returned for all changes before this position. It also advances while only
   // other messages are logged, so it stays resumable for longer than that of the last change.
   std::uint64_t position() const;
+  // When the client sent the latest renewal of this watch that the cluster has answered. It sends
+  // one every 5 s, so a much older time means that the cluster is out of reach, and that changes
+  // may be outstanding. The time stops advancing when the watch ends.
+  std::chrono::steady_clock::time_point confirmed_at() const;
 
  private:
   friend class Client;
@@ -119,7 +124,9 @@ class Client {
   // accountability, a change counts as read.
   //
   // `from` is a position of an earlier watch of this client's key on this prefix, in any process.
-  // A key may have 1,024 watches, among which a cancelled one counts for about 20 s.
+  // A key may have 1,024 registrations, among which an abandoned one counts for about 20 s. The
+  // watches of a client share one. A watch has its own while it catches up from a position, and
+  // below cluster version 9.
   // The first two errors can also end a watch:
   //   kNotFound     changes are lost (LOST): watch without a position, and read the keys again
   //   kPermission   the key is disabled, or its rule does not allow GET on all of the prefix

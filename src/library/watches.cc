@@ -1,5 +1,6 @@
 #include "library/watches.h"
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <string>
 #include <utility>
@@ -40,6 +41,10 @@ void Watch::cancel() {
 
 std::uint64_t Watch::position() const { return state_ ? state_->position() : 0; }
 
+std::chrono::steady_clock::time_point Watch::confirmed_at() const {
+  return state_ ? state_->confirmed_at() : WatchState::TimePoint();
+}
+
 WatchState::WatchState(Watch::Callback callback, std::function<void()> on_cancel)
     : callback_(std::make_shared<Watch::Callback>(std::move(callback))),
       on_cancel_(std::move(on_cancel)) {}
@@ -53,9 +58,11 @@ void WatchState::deliver(Result<KeyChange> change) {
   position_ = next;
 }
 
-void WatchState::advance_to(std::uint64_t position) {
+void WatchState::advance_to(std::uint64_t position, TimePoint confirmed_at) {
   const std::scoped_lock lock(mutex_);
-  if (callback_) position_ = position;
+  if (!callback_) return;
+  position_ = std::max(position_.load(), position);
+  confirmed_at_ = std::max(confirmed_at_.load(), confirmed_at);
 }
 
 void WatchState::cancel() {
@@ -69,45 +76,102 @@ void WatchState::cancel() {
 
 void Watches::add(Bytes prefix, Watch::Callback callback, std::optional<std::uint64_t> from,
                   Registered registered) {
-  const std::uint64_t id = ++last_id_;
+  const Id id = ++last_id_;
   Entry& entry = entries_[id];
   entry.registered = std::move(registered);
-  // The follower does not unsubscribe, so that the servers keep logging for a watch that resumes.
-  entry.state = std::make_shared<WatchState>(std::move(callback), [this, id] {
-    boost::asio::post(context_, [this, id] { entries_.erase(id); });
-  });
-  entry.follower = std::make_shared<gateway::LogFollower>(
-      context_, backend_, seen_,
-      [this, &entry](const std::vector<Notice>& notices) { take(entry, notices); }, from);
-  kv::Topic topic;
-  topic.set_kind(kv::Topic::PREFIX);
-  topic.set_name(std::move(prefix));
-  topic.mutable_login()->set_key_only(true);
-  entry.follower->subscribe(topic);
+  entry.state = std::make_shared<WatchState>(
+      std::move(callback), [this, id] { boost::asio::post(context_, [this, id] { remove(id); }); });
+  entry.topic.set_kind(kv::Topic::PREFIX);
+  entry.topic.set_name(std::move(prefix));
+  entry.topic.mutable_login()->set_key_only(true);
+  if (shared_ && !from) return join_shared(entry);
+  const auto listener = [this, id](const std::vector<Notice>& notices) {
+    id == founder_ ? on_shared_notices(notices) : on_own_notices(id, notices);
+  };
+  entry.own = std::make_shared<gateway::LogFollower>(context_, backend_, seen_, listener, from);
+  entry.own_handle = entry.own->subscribe(entry.topic);
 }
 
 void Watches::cancel_all() {
   for (const auto& [id, entry] : entries_) entry.state->cancel();
 }
 
-void Watches::take(Entry& entry, const std::vector<Notice>& notices) {
+// A follower that is no longer needed does not unsubscribe, so that the servers keep logging for a
+// watch that resumes.
+void Watches::remove(Id id) {
+  const Handle handle = entries_.at(id).shared_handle;
+  if (members_.erase(handle) > 0) shared_->suspend(handle);
+  if (members_.empty()) shared_.reset();
+  entries_.erase(id);
+}
+
+void Watches::join_shared(Entry& entry) {
+  entry.shared_handle = shared_->subscribe(entry.topic);
+  members_[entry.shared_handle] = &entry;
+}
+
+// The watch must have had every change that the shared follower will not deliver any more.
+void Watches::move_if_caught_up(Entry& entry) {
+  if (!entry.own || !entry.shared_from) return;
+  if (entry.own->position() >= std::max(*entry.shared_from, shared_->position())) entry.own.reset();
+}
+
+void Watches::on_own_notices(Id id, const std::vector<Notice>& notices) {
+  Entry& entry = entries_.at(id);
+  for (const Notice& notice : notices) take(entry, notice, *entry.own);
+  entry.state->advance_to(entry.own->position(), entry.own->confirmed_at());
+  if (!entry.own->shares_watches()) return;
+  if (!shared_) {
+    shared_ = std::exchange(entry.own, nullptr);
+    founder_ = id;
+    entry.shared_handle = entry.own_handle;
+    entry.shared_from = shared_->position();
+    members_[entry.shared_handle] = &entry;
+  } else if (entry.shared_handle != 0) {
+    move_if_caught_up(entry);
+  } else if (entry.last_attempt < entry.own->confirmed_at()) {  // at most once for each renewal
+    entry.last_attempt = entry.own->confirmed_at();
+    join_shared(entry);
+  }
+}
+
+void Watches::on_shared_notices(const std::vector<Notice>& notices) {
   for (const Notice& notice : notices) {
-    if (notice.kind == Notice::Kind::kSubscribed) {
-      entry.state->advance_to(notice.position);
-      std::exchange(entry.registered, nullptr)(entry.state);
-    } else if (notice.kind == Notice::Kind::kMessage) {
-      take_change(*entry.state, notice);
-    } else if (notice.kind == Notice::Kind::kEnded) {
-      const Error error = error_of_end(notice.error);
-      if (!entry.registered) entry.state->deliver(error);
-      entry.state->cancel();
-      if (entry.registered) std::exchange(entry.registered, nullptr)(error);
+    for (const Handle handle : notice.handles) {
+      if (members_.contains(handle)) take_shared(*members_.at(handle), notice);
     }
   }
-  entry.state->advance_to(entry.follower->position());
+  for (const auto& [handle, entry] : members_) {
+    move_if_caught_up(*entry);
+    if (entry->own || !entry->shared_from) continue;
+    entry->state->advance_to(shared_->position(), shared_->confirmed_at());
+  }
+}
+
+void Watches::take_shared(Entry& entry, const Notice& notice) {
+  if (notice.kind == Notice::Kind::kSubscribed) entry.shared_from = notice.position;
+  if (!entry.own) return take(entry, notice, *shared_);
+  if (notice.kind != Notice::Kind::kEnded) return;
+  members_.erase(std::exchange(entry.shared_handle, 0));
+  entry.shared_from.reset();
+}
+
+void Watches::take(Entry& entry, const Notice& notice, const gateway::LogFollower& follower) {
+  if (notice.kind == Notice::Kind::kSubscribed) {
+    entry.state->advance_to(notice.position, follower.confirmed_at());
+    std::exchange(entry.registered, nullptr)(entry.state);
+  } else if (notice.kind == Notice::Kind::kMessage) {
+    take_change(*entry.state, notice);
+  } else if (notice.kind == Notice::Kind::kEnded) {
+    const Error error = error_of_end(notice.error);
+    if (!entry.registered) entry.state->deliver(error);
+    entry.state->cancel();
+    if (entry.registered) std::exchange(entry.registered, nullptr)(error);
+  }
 }
 
 void Watches::take_change(WatchState& state, const Notice& notice) {
+  if (notice.position < state.position()) return;  // The watch had it from its own follower.
   const kv::Message& message = notice.message;
   audit::Response source;
   if (source.ParseFromString(message.source())) provenance_.note(source);

@@ -1,7 +1,9 @@
-// The watches of one Client, each with its own follower of the message log.
+// The watches of one Client, which share a follower of the message log where they can
+// (docs/protocols/messages.md#watches).
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -19,21 +21,25 @@ namespace steward {
 // What a Watch shares with the client's thread. Either may outlive the other. Thread-safe.
 class WatchState {
  public:
+  using TimePoint = std::chrono::steady_clock::time_point;
+
   // The first cancel() calls `on_cancel`, on its own thread.
   WatchState(Watch::Callback callback, std::function<void()> on_cancel);
 
   // These do nothing after cancel().
   void deliver(Result<KeyChange> change);
-  void advance_to(std::uint64_t position);
+  void advance_to(std::uint64_t position, TimePoint confirmed_at);  // Neither goes back.
 
   void cancel();
   std::uint64_t position() const { return position_; }
+  TimePoint confirmed_at() const { return confirmed_at_; }
 
  private:
   std::recursive_mutex mutex_;  // It is held during a callback, which may call cancel().
   std::shared_ptr<const Watch::Callback> callback_;  // It is null after cancel().
   const std::function<void()> on_cancel_;
   std::atomic<std::uint64_t> position_ = 0;
+  std::atomic<TimePoint> confirmed_at_ = TimePoint();
 };
 
 // Only the client's thread uses it.
@@ -53,21 +59,39 @@ class Watches {
 
  private:
   using Notice = gateway::LogFollower::Notice;
+  using Handle = gateway::LogFollower::Handle;
+  using Id = std::uint64_t;
+
+  // While a watch has a follower of its own, it ignores the messages of the shared one.
   struct Entry {
     std::shared_ptr<WatchState> state;
-    std::shared_ptr<gateway::LogFollower> follower;
+    kv::Topic topic;
     Registered registered;  // It is empty once it has been called.
+    std::shared_ptr<gateway::LogFollower> own;
+    Handle own_handle = 0;
+    Handle shared_handle = 0;
+    std::optional<std::uint64_t> shared_from;  // its first position at the shared follower
+    WatchState::TimePoint last_attempt;        // to join the shared follower
   };
 
-  void take(Entry& entry, const std::vector<Notice>& notices);
+  void remove(Id id);
+  void join_shared(Entry& entry);
+  void move_if_caught_up(Entry& entry);
+  void on_own_notices(Id id, const std::vector<Notice>& notices);
+  void on_shared_notices(const std::vector<Notice>& notices);
+  void take_shared(Entry& entry, const Notice& notice);
+  void take(Entry& entry, const Notice& notice, const gateway::LogFollower& follower);
   void take_change(WatchState& state, const Notice& notice);
 
   boost::asio::io_context& context_;
   connect::Backend& backend_;
   Sequence& seen_;
   audit::Provenance& provenance_;
-  std::map<std::uint64_t, Entry> entries_;
-  std::uint64_t last_id_ = 0;
+  std::map<Id, Entry> entries_;
+  Id last_id_ = 0;
+  std::shared_ptr<gateway::LogFollower> shared_;
+  Id founder_ = 0;                    // The shared follower was made for this watch.
+  std::map<Handle, Entry*> members_;  // of the shared follower
 };
 
 }  // namespace steward

@@ -6,9 +6,10 @@ import queue
 import signal
 import subprocess
 import threading
+import time
 import unittest
 
-from cluster_case import PATIENCE_S, ClusterCase
+from cluster_case import PATIENCE_S, ClusterCase, ClusterError, wait_for
 
 
 class Program:
@@ -152,6 +153,93 @@ class Watching(ClusterCase):
         self.assertEqual(program.finish(), "exit 0")
 
 
+class ManyWatchesCase(ClusterCase):
+    sites = 1
+    clients = ("app",)
+
+    def setUp(self):
+        self.gateway = self.enterContext(self.redis())
+        self.program = Program(self)
+
+    def ask(self, line, answer):
+        self.assertEqual(self.program.ask(line), answer)
+
+    def keep_watch(self, arguments):
+        self.ask(f"watch {arguments}", "watching")
+        self.ask("keep", "kept")
+
+    def resume_one_of_two_under_load(self):
+        self.keep_watch("other:")
+        self.ask("watch a:", "watching")
+        self.ask("cancel", "cancelled")
+        for number in range(100):
+            self.gateway.command("SET", "a:1", number)
+            if number == 10:
+                print(f"watch a: {self.program.position}", file=self.program.process.stdin, flush=True)
+        self.assertEqual([self.program.line() for _ in range(101)],
+                         ["watching", *(f"put a:1 {number}" for number in range(100))])
+        self.gateway.command("SET", "other:1", "still")
+        self.assertEqual(self.program.line(), "put other:1 still")
+
+
+class ManyWatches(ManyWatchesCase):
+    def confirmed(self):
+        return int(self.program.ask("confirmed"))
+
+    def updates(self):
+        return max(server.updates for server in self.cluster.status().values())
+
+    def test_one_resumes_beside_another(self):
+        self.resume_one_of_two_under_load()
+
+    def test_new_and_resumed_ones_share_their_renewals(self):
+        for number in range(40):
+            self.keep_watch(f"idle:{number}:")
+            self.keep_watch(f"idle:{number}: {self.program.position}")
+        begun = time.monotonic_ns()
+        self.ask("watch last:", "watching")
+        self.assertGreater(self.confirmed(), begun)
+        before, period_later = self.updates(), time.monotonic_ns() + 5 * 10**9
+        wait_for("the watch is renewed", lambda: self.confirmed() > period_later)
+        self.assertLess(self.updates() - before, 30)
+
+    def test_none_is_confirmed_while_the_servers_are_silent(self):
+        self.ask("watch a:", "watching")
+        for server in self.cluster.live_servers():
+            self.cluster.pause_server(*server)
+        paused = time.monotonic_ns()
+        time.sleep(5.5)  # The client sends a renewal in this time.
+        confirmed = self.confirmed()
+        for server in self.cluster.live_servers():
+            self.cluster.resume_server(*server)
+        self.assertLess(confirmed, paused)
+        wait_for("the watch is confirmed again", lambda: self.confirmed() > paused)
+
+
+class ManyWatchesAtVersion8(ManyWatchesCase):
+    keygen = ("--rules=8",)
+
+    def test_one_resumes_beside_another(self):
+        self.resume_one_of_two_under_load()
+
+
+class StoppedCommands(ClusterCase):
+    sites = 1
+    clients = ("app",)
+
+    def test_scripts_wait_for_a_new_budget_and_run_once(self):
+        self.cluster.scripts("--allow", "all")
+        with self.redis() as redis:
+            digest = redis.command("SCRIPT", "LOAD", "for i = 1, 500 do redis.call('incr', KEYS[1]) end")
+            self.assertEqual(Program(self).ask(f"burst 100 EVALSHA {digest.decode()} 1 n"), "0 failed")
+            self.assertEqual(redis.command("GET", "n"), b"50000")
+
+    def test_keys_goes_beyond_the_budget_of_a_reservation(self):
+        with self.redis() as redis:
+            redis.pipeline([("SET", f"{number:01000}", "") for number in range(3000)])
+        self.assertEqual(Program(self).ask(f"KEYS *{'?' * 900}77"), "30 elements")
+
+
 class AtVersion7(ClusterCase):
     sites = 1
     clients = ("app",)
@@ -161,6 +249,8 @@ class AtVersion7(ClusterCase):
         program = Program(self)
         self.assertRegex(program.ask("watch a:"), "^refused kBadInput .*steward rules --raise")
         self.assertEqual(program.ask("SET a:1 one"), "OK")
+        with self.assertRaisesRegex(ClusterError, "steward rules --raise"):
+            self.cluster.run_as("operator", "events", "KEA")
 
 
 if __name__ == "__main__":

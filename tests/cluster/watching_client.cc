@@ -1,14 +1,19 @@
 // Drives Client::watch for library_watch_test.py. Each line of its input is a Redis command, or:
 //   watch PREFIX [POSITION]   replaces the watch; a change to the value "last" destroys it
 //   cancel                    cancels it, and prints its position
+//   keep                      keeps it running, so that the next watch does not replace it
+//   confirmed                 prints when it was last confirmed, in nanoseconds
+//   burst COUNT COMMAND...    sends the command so many times at once, and counts the failures
 //   close                     destroys the client, but not the watch
 #include <steward/client.h>
 
+#include <future>
 #include <iostream>
 #include <iterator>
 #include <mutex>
 #include <optional>
 #include <sstream>
+#include <utility>
 
 namespace {
 
@@ -34,6 +39,14 @@ class Driver {
 
   void run(const std::vector<std::string>& words) {
     if (words[0] == "watch") return watch(words);
+    if (words[0] == "burst") return burst(std::stoul(words[1]), {words.begin() + 2, words.end()});
+    if (words[0] == "keep") {
+      kept_.push_back(std::exchange(watch_, std::nullopt));
+      return say("kept");
+    }
+    if (words[0] == "confirmed" && watch_) {
+      return say(std::to_string(watch_->confirmed_at().time_since_epoch().count()));
+    }
     if (words[0] == "cancel") {
       watch_->cancel();
       return say("cancelled @" + std::to_string(watch_->position()));
@@ -43,10 +56,21 @@ class Driver {
       return say("closed");
     }
     const auto reply = client_->command(words);
+    if (reply && !reply->list.empty()) return say(std::to_string(reply->list.size()) + " elements");
     say(reply ? reply->text : in_words(reply.error()));
   }
 
  private:
+  void burst(std::size_t count, const std::vector<std::string>& command) {
+    std::vector<std::future<bool>> results(count);
+    for (auto& result : results) {
+      result = std::async(std::launch::async, [&] { return client_->command(command).ok(); });
+    }
+    int failures = 0;
+    for (auto& result : results) failures += result.get() ? 0 : 1;
+    say(std::to_string(failures) + " failed");
+  }
+
   void watch(const std::vector<std::string>& words) {
     watch_.reset();
     std::optional<std::uint64_t> from;
@@ -68,6 +92,7 @@ class Driver {
 
   std::mutex starting_;
   std::optional<steward::Watch> watch_;
+  std::vector<std::optional<steward::Watch>> kept_;
   std::optional<steward::Client> client_;
 };
 
