@@ -264,6 +264,17 @@ TEST(Image, RefusesDamage) {
   EXPECT_FALSE(from_image(bad));
 }
 
+TEST(Image, IsCalledNewerOnlyWithTheRightChecksum) {
+  CatalogueImage image = to_image(random_catalogue(1));
+  image.graph.replace(0, 15, "steward-graph-3");
+  EXPECT_EQ(from_image(image).error().code, ErrorCode::kCorrupt);
+  image.graph.resize(image.graph.size() - 8);
+  append_u64(image.graph, fnv(image.graph));
+  const Error error = from_image(image).error();
+  EXPECT_EQ(error.code, ErrorCode::kBadInput);
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "newer format", error.message);
+}
+
 // With the right checksum, so that everything behind it is reached.
 TEST(Image, RefusesLiesOrGivesAGraphThatHolds) {
   const CatalogueImage good = to_image(random_catalogue(2));

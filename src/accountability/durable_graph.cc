@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "accountability/encoding.h"
+#include "common/newer_format.h"
 
 namespace steward::accountability {
 namespace {
@@ -88,6 +89,10 @@ Result<std::unique_ptr<DurableGraph>> DurableGraph::open(Archive& archive,
 
 Status DurableGraph::restore(BytesView header, const ImportProgress& progress) {
   const std::optional<BytesView> body = opened(header);
+  if (Status known = check_format_is_not_newer("the archive", body.value_or(""), kGraphMagic);
+      !known) {
+    return known;
+  }
   if (!body || !body->starts_with(kGraphMagic)) {
     return damaged_store("the record that says how much there is is not what was written");
   }

@@ -56,6 +56,17 @@ class DurableGraphTest : public ::testing::Test {
   std::unique_ptr<DurableGraph> graph_;
 };
 
+TEST_F(DurableGraphTest, IsCalledNewerOnlyWithTheRightChecksum) {
+  Bytes header = "steward-durable-graph-10\n";
+  ASSERT_TRUE(archive_.write({{"graph", header + Bytes(kChecksumBytes, 'x')}}));
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "damaged", refusal());
+  append_u64(header, checksum(header));
+  ASSERT_TRUE(archive_.write({{"graph", header}}));
+  const Error error = DurableGraph::open(archive_, {8}).error();
+  EXPECT_EQ(error.code, ErrorCode::kBadInput);
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, "newer format", error.message);
+}
+
 TEST_F(DurableGraphTest, ComesBackWithItsMarksAndLabels) {
   const Counts before = graph_->counts();
   EXPECT_EQ(before.corrupt, 8U);  // client 1's from 5 on

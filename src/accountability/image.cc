@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "accountability/encoding.h"
+#include "common/newer_format.h"
 
 namespace steward::accountability {
 namespace {
@@ -149,11 +150,14 @@ Status read_origin(NumberReader& reader, Catalogue& out) {
 Status read_graph(BytesView bytes, std::size_t named, const ImportProgress& progress,
                   Catalogue& out) {
   const bool has_origin = bytes.starts_with(kMagicWithOrigin);
-  if (bytes.size() < kHeaderBytes + kChecksumBytes || !(has_origin || bytes.starts_with(kMagic))) {
-    return damaged("it is not a graph of this program, or of another version");
+  if (bytes.size() < kHeaderBytes + kChecksumBytes || !begins_graph(bytes)) {
+    return damaged("it is not a graph of this program");
   }
   const BytesView body = bytes.substr(0, bytes.size() - kChecksumBytes);
   if (checksum(body) != read_u64(bytes, body.size())) return damaged("its checksum is wrong");
+  if (Status known = check_format_is_not_newer("the graph", body, kMagicWithOrigin); !known)
+    return known;
+  if (!has_origin && !bytes.starts_with(kMagic)) return damaged("no release has its format");
   const std::uint64_t clients = read_u64(bytes, kMagic.size());
   const std::uint64_t nodes = read_u64(bytes, kMagic.size() + 8);
   if (nodes > body.size()) return damaged("its counts are absurd");

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/newer_format.h"
 #include "crypto/key_file_io.h"
 
 namespace steward::crypto {
@@ -101,9 +102,10 @@ struct SealedHeader {
 };
 
 Status SealedHeader::read(const json& header) {
-  if (text_of(member(header, "format")) != kProtectedFormat) {
-    return damaged("its header is damaged, or of another version of this program");
-  }
+  const std::string format = text_of(member(header, "format"));
+  if (Status known = check_format_is_not_newer("it", format, kProtectedFormat); !known)
+    return known;
+  if (format != kProtectedFormat) return damaged("its header is damaged");
   const std::string opened_by = text_of(member(header, "opened_by"));
   if (opened_by != "passphrase" && opened_by != "keyfile") {
     return damaged("its header does not say what opens it");

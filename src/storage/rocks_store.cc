@@ -4,6 +4,7 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@
 #include "storage/files.h"
 #include "storage/prose.h"
 #include "storage/read_only_tape.h"
+#include "storage/rocks_format.h"
 #include "storage/seal.h"
 #include "storage/set_aside.h"
 #include "storage/store_marker.h"
@@ -40,14 +42,19 @@ Error not_ours(const std::string& path, const std::string& file) {
                    ", and is left as it is: name a new directory, or an empty one");
 }
 
-// No damage, and nothing to repair.
-Error other_format(const std::string& path, const std::string& what) {
-  return bad_input("the data in " + path + " was written by another version of steward (" + what +
-                   "): start that version, and see docs/changing.md");
+// This is no damage, so nobody repairs it or sets it aside. `format` continues "the data has".
+Error other_format(const std::string& path, const std::string& format) {
+  return bad_input("the data in " + path + " has " + format +
+                   ", and is left as it is: use the build of steward that wrote it, and see "
+                   "docs/protocols/storage.md#stored-formats");
 }
 
 // Where the files must be there and make sense, since we have made them.
-Error to_open_error(const rocksdb::Status& status, const std::string& path) {
+Error to_open_error(rocksdb::Env& env, const rocksdb::Status& status, const std::string& path) {
+  if (has_newer_rocks_format(env, path, status)) {
+    return other_format(path, "a newer format than this program's RocksDB " +
+                                  rocksdb::GetRocksVersionAsString() + " reads");
+  }
   const bool missing = status.IsNotFound() || status.IsPathNotFound();
   if (missing || status.IsInvalidArgument() || status.IsNotSupported()) {
     return damaged(path, status.ToString());
@@ -87,7 +94,7 @@ rocksdb::Options make_options(rocksdb::Env* env, const std::string& path,
 
   rocksdb::Options options;
   options.env = env;
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  pin_rocks_format(std::move(table), options);
   options.write_buffer_size = write_buffer_bytes;
   options.max_write_buffer_number = 2;
   // Each flush spans all keys, so the first level is rewritten whole: pages that rest sink below
@@ -97,7 +104,6 @@ rocksdb::Options make_options(rocksdb::Env* env, const std::string& path,
   options.max_background_jobs = 2;
   options.bytes_per_sync = 1 << 20;  // or the sync of a table stands before those of the log
   options.max_open_files = 128;
-  options.compression = rocksdb::kNoCompression;  // signatures and digests do not compress
   options.paranoid_checks = true;
   // RocksDB sees only the sound beginning of each log (torn_logs.h), so it has nothing to forgive.
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
@@ -338,7 +344,7 @@ Status RocksStore::Impl::open_database(bool create) {
   options.create_if_missing = create;
   rocksdb::DB* opened = nullptr;
   const auto status = rocksdb::DB::Open(options, path, &opened);
-  if (!status.ok()) return to_open_error(status, path);
+  if (!status.ok()) return to_open_error(*env, status, path);
   db.reset(opened);
   return {};
 }
@@ -349,7 +355,7 @@ Status RocksStore::Impl::check(const StoreMarker::Content& marked) {
   rocksdb::Options options = make_options(db_env.get(), path, write_buffer_bytes);
   if (read_only) options.info_log = std::make_shared<Silence>();
   const auto status = rocksdb::DB::OpenForReadOnly(options, path, &opened);
-  if (!status.ok()) return to_open_error(status, path);
+  if (!status.ok()) return to_open_error(*env, status, path);
   db.reset(opened);
   std::optional<Seal> found;
   if (Status read = read_all(*db, found); !read) return read;
@@ -388,7 +394,7 @@ Status RocksStore::Impl::read_all(rocksdb::DB& from, std::optional<Seal>& found)
       return damaged(path, "it holds a record that no server writes");
     }
   }
-  return it->status().ok() ? Status() : to_open_error(it->status(), path);
+  return it->status().ok() ? Status() : to_open_error(*env, it->status(), path);
 }
 
 rocksdb::Status RocksStore::Impl::write(const WriteBatch& batch, bool sync) {

@@ -26,6 +26,14 @@ rocksdb::Status somebody_elses(const std::string& file) {
   return rocksdb::Status::NotFound(file, "is no marker");
 }
 
+rocksdb::Status unknown_marker_format(char format) {
+  const std::string age = format < StoreMarker::kFormat ? "an older" : "a newer";
+  return rocksdb::Status::NotSupported(
+      age + " format than this program reads (its format is " + std::to_string(format - '0') +
+      ", and this version knows those up to " +
+      std::to_string(StoreMarker::kFormat - '0' + kNewestRules) + ")");
+}
+
 // Of any format.
 bool is_sound(BytesView slot) {
   const std::size_t body = kSlotBytes - 4;
@@ -66,9 +74,7 @@ rocksdb::Status StoreMarker::read(rocksdb::Env& env, const std::string& file, Co
     const auto one = BytesView(bytes).substr(slot * kSlotDistance, kSlotBytes);
     if (!is_sound(one)) continue;
     if (!Rules(rules_of(one)).is_known()) {
-      return rocksdb::Status::NotSupported(
-          "its format is " + std::to_string(one[kMagic.size()] - '0') +
-          ", and this version knows those up to " + std::to_string(kFormat - '0' + kNewestRules));
+      return unknown_marker_format(one[kMagic.size()]);
     }
     const Content content_there = decode(one);
     if (!found || content_there.writes > found->writes) found = content_there;

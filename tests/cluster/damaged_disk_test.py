@@ -11,6 +11,7 @@ from pathlib import Path
 from cluster_case import PATIENCE_S, Cluster, LoadedCase, wait_for
 
 ERROR = 1
+BAD_INPUT = 3
 
 
 def flip_a_bit(data):
@@ -31,6 +32,35 @@ def run_server(cluster, site, server, *more):
          "--site", str(site), "--server", str(server), "--data", str(cluster.data(site, server)),
          *more], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S,
         check=False)
+
+
+def stored_files(data):
+    """RocksDB describes each attempt to open a store in LOG."""
+    return {file: file.read_bytes() for file in data.rglob("*")
+            if file.is_file() and not file.name.startswith("LOG")}
+
+
+def check_newer_format_is_left_alone(case, cluster, site, server):
+    """For a while, the tables of a stopped server end in the footer of a newer RocksDB."""
+    data = cluster.data(site, server)
+    tables = {file: file.read_bytes() for file in data.glob("*.sst")}
+    for file, content in tables.items():
+        footer = b"\4\x3e\0\x7a\0".ljust(41, b"\0") + (99).to_bytes(4, "little") + content[-8:]
+        file.write_bytes(content[:-len(footer)] + footer)
+    before = stored_files(data)
+    results = [run_server(cluster, site, server, *more) for more in ((), ("--repair",))]
+    backup = ["backup", "--cluster", cluster.file, "--keys", cluster.keys,
+              "--out", cluster.directory / "backup"]
+    for words in ["verify"], backup:
+        results.append(subprocess.run([cluster.steward, *words, "--data", data], text=True,
+                                      capture_output=True, timeout=PATIENCE_S, check=False))
+    for result in results:
+        case.assertEqual(result.returncode, BAD_INPUT, result.stderr)
+        case.assertIn(f"{data} has a newer format", result.stderr)
+        case.assertNotRegex(result.stderr, "damage|repair")
+    case.assertEqual(stored_files(data), before)
+    for file, content in tables.items():
+        file.write_bytes(content)
 
 
 class DamagedDisk(LoadedCase):
@@ -82,6 +112,13 @@ class DamagedDisk(LoadedCase):
         self.refused(lambda data: (data / "CURRENT").unlink(), "CURRENT")
         self.repaired(2)
 
+    def test_newer_format_is_not_repaired(self):
+        self.cluster.kill_server(*self.VICTIM)
+        check_newer_format_is_left_alone(self, self.cluster, *self.VICTIM)
+        self.cluster.start_server(*self.VICTIM)
+        self.stop_writers()
+        self.wait_equal()
+
 
 class Alone(unittest.TestCase):
     """A site of one server has nobody to fetch from."""
@@ -96,6 +133,7 @@ class Alone(unittest.TestCase):
         cluster.start()
         wait_for("the server answers", lambda: (0, 0) in cluster.status())
         cluster.kill_server(0, 0)
+        check_newer_format_is_left_alone(self, cluster, 0, 0)
         data = cluster.data(0, 0)
         (data / "CURRENT").unlink()
         before = sorted(data.iterdir())

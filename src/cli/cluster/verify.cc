@@ -72,6 +72,7 @@ void add_verify(process::Verb app, int& exit_code) {
       "Check the data directory of a stopped server for damage.\n"
       "It reads the log and the newest snapshot, changes nothing, and needs no keys.\n"
       "The exit code is 0 if all is intact, and 1 if something is damaged or unreadable.\n"
+      "It is 3 if the data has a newer format, which needs the program that wrote it.\n"
       "A running server checks its records by itself; `steward status` shows when.");
   verb.add_option("--data", *data, "The server's data directory")
       .envname("STEWARD_DATA")
