@@ -1,6 +1,7 @@
 // Disks of earlier runs, kept in stores/: a server of today goes on from them. When one does not,
 // or comes to another state, then stored data is misread: what changes belongs under new rules
-// (common/features.h). For those, add a Kind, and make its store:
+// (common/features.h). From cluster version 7 on, tests/releases has such disks, which the released
+// programs wrote themselves. This makes the store of a Kind that has none:
 //   STEWARD_KEEP_STORES=1 build/release/tests/scenarios/scenarios_test
 //   --gtest_filter='*StoredFormat*'
 #include <gtest/gtest.h>
