@@ -105,6 +105,10 @@ std::optional<Refusal> Permit::check(const CommandSpec& spec, const Command& com
   });
   if (!refusal && spec.name == "publish") refusal = check_channel(command.args(1));
   if (!refusal && affects_all_keys(spec, command)) refusal = check_prefix("", {.write = true});
+  if (!refusal && demands_complete_searches_ && (spec.name == "scan" || spec.name == "keys")) {
+    refusal = check_prefix("", {.read = true});
+    if (refusal) refusal->set_is_filtered_search(true);
+  }
   return refusal;
 }
 
@@ -197,6 +201,11 @@ std::string error_of(const Refusal& refusal) {
                             " has no permissions to ";
   if (refusal.reason() == Refusal::COMMAND) {
     return start + "run the '" + refusal.object() + "' command";
+  }
+  if (refusal.is_filtered_search()) {
+    return start +
+           "read all keys, and this release would not notice that some are missing: upgrade "
+           "the gateway or program to Steward 0.4 or later";
   }
   return start + "access one of the " + (refusal.reason() == Refusal::KEY ? "keys" : "channels") +
          " used as arguments";

@@ -23,6 +23,11 @@ class Permit {
   // It allows nothing.
   static Permit of_revoked_login(BytesView user);
 
+  // From now on check() refuses SCAN and KEYS if a rule could hide keys from them. This is for a
+  // sender that predates permissions, which would take a filtered answer for a complete one.
+  void demand_complete_searches() { demands_complete_searches_ = !is_unlimited(); }
+  bool demands_complete_searches() const { return demands_complete_searches_; }
+
   bool is_unlimited() const { return client_ == nullptr && user_ == nullptr; }
   const AccessRule* client_rule() const { return client_; }
   const AccessRule* user_rule() const { return user_; }
@@ -54,6 +59,7 @@ class Permit {
   const AccessRule* client_ = nullptr;
   const AccessRule* user_ = nullptr;
   std::optional<Bytes> revoked_user_;
+  bool demands_complete_searches_ = false;
 };
 
 // The reply, which begins with NOPERM, or with NOAUTH if the user "default" has to log in.

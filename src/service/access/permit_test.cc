@@ -15,6 +15,19 @@ class Permissions : public GuardedStoreTest {
     set_rule(true, "gateway", "+@all ~own:* %R~read:* %W~write:* &own:*");
   }
 
+  // A gateway of 0.4 sends no login for the user "default", but always sets this field.
+  Response search(const Lines& lines) {
+    Request request = request_of_lines(lines);
+    request.set_heeds_own_time(true);
+    return send("gateway", request);
+  }
+
+  std::string unordered(const Request& request) {
+    Response response;
+    response.ParseFromString(store_.query_from("gateway", request.SerializeAsString()));
+    return in_brief(response.values(0));
+  }
+
   std::string run_as(const Bytes& user, BytesView credential, const std::string& line) {
     Login login;
     login.set_user(user);
@@ -73,12 +86,11 @@ TEST_F(Permissions, SearchesFindAllReadableKeysAndNoOthers) {
   for (int i = 0; i < 1500; ++i) {
     run("operator", "MSET own:" + std::to_string(i) + " 1 other:" + std::to_string(i) + " 1");
   }
-  EXPECT_EQ(run("gateway", "KEYS [^o]*"), "read:a");
+  EXPECT_EQ(in_brief(search({"KEYS [^o]*"}).values(0)), "read:a");
   std::multiset<Bytes> found;
   Bytes cursor = "0";
   do {
-    const Value reply =
-        send("gateway", request_of_lines({"SCAN " + cursor + " COUNT 1"})).values(0);
+    const Value reply = search({"SCAN " + cursor + " COUNT 1"}).values(0);
     cursor = reply.array().values(0).bulk();
     for (const Value& key : reply.array().values(1).array().values()) found.insert(key.bulk());
   } while (cursor != "0");
@@ -96,7 +108,7 @@ TEST_F(Permissions, TheCursorsOfASearchDoNotDependOnHiddenNames) {
     for (int i = 0; i < 40; ++i) {
       scans.push_back("SCAN " + std::to_string(100 * i) + " MATCH " + Bytes(500, '*'));
     }
-    return send("gateway", request_of_lines(scans)).SerializeAsString();
+    return search(scans).SerializeAsString();
   };
   EXPECT_EQ(replies_beside("one:"), replies_beside("another:"));
 }
@@ -105,7 +117,38 @@ TEST_F(Permissions, ASearchEndsEarlyAmongKeysThatAreCostlyToCheck) {
   set_rule(true, "gateway", "~*" + Bytes(126, '?') + "b");
   for (int i = 0; i < 100; ++i)
     run("operator", "SET " + Bytes(1000, 'a') + std::to_string(i) + " 1");
-  EXPECT_FALSE(run("gateway", "SCAN 0").starts_with("0"));
+  EXPECT_NE(search({"SCAN 0"}).values(0).array().values(0).bulk(), "0");
+}
+
+TEST_F(Permissions, ASenderThatPredatesThemGetsNoFilteredSearch) {
+  for (const char* line : {"KEYS *", "SCAN 0"}) {
+    EXPECT_EQ(run("gateway", line), "NOPERM");
+    EXPECT_EQ(unordered(request_of_lines({line})), "NOPERM");
+  }
+  EXPECT_EQ(run("gateway", "EVAL redis.call('set','own:a',2)redis.pcall('keys','*') 0"), "NOPERM");
+  Request transaction = request_of_lines({"SET own:a 3", "SCAN 0"});
+  transaction.set_atomic(true);
+  EXPECT_TRUE(send("gateway", transaction).discarded());
+  EXPECT_EQ(run("gateway", "GET own:a"), "1");
+
+  Request of_library = request_of_lines({"KEYS [^o]*"});
+  of_library.set_login(key_only_login());
+  EXPECT_EQ(unordered(of_library), "read:a");
+  set_rule(true, "gateway", "%R~*");
+  EXPECT_EQ(run("gateway", "KEYS s*"), "secret");
+  set_rule(false, "default", "resetkeys ~own:*");
+  EXPECT_EQ(run("operator", "KEYS *"), "NOPERM");
+}
+
+TEST_F(Permissions, Version8RefusesAnOldSendersFilteredSearchOnlyIfItIsUnordered) {
+  store_ = new_store(Rules(8));
+  run("operator", "MSET secret 1 own:a 1");
+  set_rule(false, "default", "resetkeys ~own:*");
+  EXPECT_EQ(run("gateway", "KEYS *"), "own:a");
+  Request request = request_of_lines({"KEYS *"});
+  EXPECT_EQ(unordered(request), "NOPERM");
+  request.set_heeds_own_time(true);
+  EXPECT_EQ(unordered(request), "own:a");
 }
 
 TEST_F(Permissions, ARefusalUndoesItsTransactionOrScript) {
@@ -172,13 +215,13 @@ TEST_F(Permissions, ABadOrderChangesNothing) {
   EXPECT_EQ(store_.signal(wire::Signal::kPermissions), 1U);
 }
 
-TEST_F(Permissions, ARestoreBringsRulesOnlyToAClusterWithoutAny) {
+TEST_F(Permissions, ARestoreAtVersion8BringsRulesOnlyToAClusterWithoutAny) {
   saved_.save(store_);
   set_rule(true, "gateway", "-get");
-  restore(saved_);
+  restore(saved_, RulesOf::kClusterIfAny);
   EXPECT_EQ(run("gateway", "GET own:a"), "NOPERM");
   store_ = new_store();
-  restore(saved_);
+  restore(saved_, RulesOf::kClusterIfAny);
   EXPECT_EQ(run("gateway", "GET own:a"), "1");
   EXPECT_EQ(run("gateway", "GET secret"), "NOPERM");
   EXPECT_GT(store_.signal(wire::Signal::kPermissions), 0U);

@@ -44,7 +44,22 @@ std::string shown_word(BytesView word) {
   return is_secret ? word.front() + std::string("...") : quotable(word, kLongest);
 }
 
+// Whether `later` has lost all rules or the rule of a key, or lets clients without a password in
+// under another rule than the one that `earlier` gave them.
+bool has_lifted_limits(const RuleTable& earlier, const RuleTable& later) {
+  const auto is_freed = [&](const auto& entry) { return !later.clients().contains(entry.first); };
+  if (later.empty() || std::ranges::any_of(earlier.clients(), is_freed)) return true;
+  const AccessRule* before = rule_in(earlier.users(), kDefaultUser);
+  const AccessRule* now = rule_in(later.users(), kDefaultUser);
+  if (before == nullptr) return false;
+  return now == nullptr || (allows_login(*now, {}) && !are_equal(*before, *now));
+}
+
 }  // namespace
+
+bool are_equal(const AccessRule& a, const AccessRule& b) {
+  return a.SerializeAsString() == b.SerializeAsString();
+}
 
 RuleTable::RuleTable(const RuleSet& rules) : version_(rules.version()) {
   for (const NamedRule& one : rules.clients()) clients_[one.name()] = one.rule();
@@ -136,10 +151,36 @@ RuleSet RuleTable::shown_to(BytesView client, bool is_operator) const {
   return shown;
 }
 
-// Otherwise an old snapshot would undo revocations, and free the keys of a new cluster.
-void RuleTable::continue_after_restore(const RuleTable& before) {
-  if (!before.empty()) *this = before;
-  version_ = before.version_ + (empty() ? 0 : 1);
+bool RuleTable::has_same_rules(const RuleTable& other) const {
+  const auto same = [](const auto& a, const auto& b) {
+    return a.first == b.first && are_equal(a.second, b.second);
+  };
+  return std::ranges::equal(clients_, other.clients_, same) &&
+         std::ranges::equal(users_, other.users_, same);
+}
+
+Result<RulesOf> RuleTable::settle_restore(const RuleTable& snapshot,
+                                          const RulesChoice& choice) const {
+  if (choice.chosen) {
+    if (choice.seen_version == version_) return *choice.chosen;
+    return bad_input(
+        "the cluster's access rules were edited during the restore: run the command again");
+  }
+  if (snapshot.empty() || has_same_rules(snapshot)) return RulesOf::kCluster;
+  // An empty table proves nothing, because deleting a user is a revocation too.
+  if (version_ == 0) return RulesOf::kSnapshot;
+  // The cluster's rules are then the operators' later decisions about the same data.
+  if (choice.is_own_snapshot && !has_lifted_limits(snapshot, *this)) return RulesOf::kCluster;
+  return bad_input(
+      "its access rules differ from the cluster's. Choose with `steward restore --acl snapshot` or "
+      "`--acl cluster`, which need Steward 0.5 or later");
+}
+
+void RuleTable::continue_after_restore(const RuleTable& before, RulesOf kept) {
+  if (kept == RulesOf::kCluster || (kept == RulesOf::kClusterIfAny && !before.empty())) {
+    *this = before;
+  }
+  version_ = before.version_ + (empty() && before.empty() ? 0 : 1);
   has_changed_ = true;
 }
 

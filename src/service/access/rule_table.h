@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "service/access/permit.h"
+#include "service/restorable.h"
 
 namespace steward::kv {
 
@@ -29,6 +30,7 @@ class RuleTable {
 
   bool empty() const { return clients_.empty() && users_.empty(); }
   std::uint64_t version() const { return version_; }
+  const ByName& clients() const { return clients_; }
   const ByName& users() const { return users_; }  // "default" is among them only if it was edited.
   std::string summary() const;
 
@@ -37,8 +39,13 @@ class RuleTable {
   Permit permit_of_key(BytesView client) const;
   RuleSet shown_to(BytesView client, bool is_operator) const;
 
+  bool has_same_rules(const RuleTable& other) const;  // The versions may differ.
+
+  // This table is the cluster's. Returns whose rules a restore of `snapshot` leaves in force, or
+  // fails if the operator has to choose. It is part of Feature::kChosenRestoreRules.
+  Result<RulesOf> settle_restore(const RuleTable& snapshot, const RulesChoice& choice) const;
   // This table is a snapshot's, and the cluster had `before`. The version does not go back.
-  void continue_after_restore(const RuleTable& before);
+  void continue_after_restore(const RuleTable& before, RulesOf kept);
 
   // The page is absent until the first change. load() returns false if it is malformed.
   std::optional<Bytes> page() const;
@@ -55,6 +62,8 @@ class RuleTable {
   std::uint64_t version_ = 0;
   bool has_changed_ = false;
 };
+
+bool are_equal(const AccessRule& a, const AccessRule& b);
 
 // For the log of admin commands. It shows no hash.
 std::string in_words(const RulesOrder& order);

@@ -423,12 +423,23 @@ std::string AuditedService::settings() const {
   return restorable() == nullptr ? "" : restorable()->settings();
 }
 
+Bytes AuditedService::access_rules() const {
+  return restorable() == nullptr ? Bytes() : restorable()->access_rules();
+}
+
+// The pages of the live service have the same keys in both forms of the state.
+Result<RulesOf> AuditedService::settle_rules(const std::map<PageKey, Bytes>& snapshot,
+                                             const RulesChoice& choice) const {
+  if (restorable() == nullptr) return RulesOf::kCluster;
+  return restorable()->settle_rules(snapshot, choice);
+}
+
 Bytes AuditedService::lasting_state() const {
   return restorable() == nullptr ? Bytes() : restorable()->lasting_state();
 }
 
-void AuditedService::continue_after_restore(BytesView lasting) {
-  if (restorable() != nullptr) restorable()->continue_after_restore(lasting);
+void AuditedService::continue_after_restore(BytesView lasting, RulesOf kept) {
+  if (restorable() != nullptr) restorable()->continue_after_restore(lasting, kept);
 }
 
 // --- as records

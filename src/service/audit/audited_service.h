@@ -86,8 +86,11 @@ class AuditedService final : public StateMachine,
 
   std::optional<std::string> why_not_empty() const override;
   std::string settings() const override;
+  Bytes access_rules() const override;
+  Result<RulesOf> settle_rules(const std::map<PageKey, Bytes>& snapshot,
+                               const RulesChoice& choice) const override;
   Bytes lasting_state() const override;
-  void continue_after_restore(BytesView lasting) override;
+  void continue_after_restore(BytesView lasting, RulesOf kept) override;
 
   std::optional<Converted> convert(const ReadPages& read) const override;
   GraphStart graph_start() const override { return account_->start(); }

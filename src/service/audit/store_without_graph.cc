@@ -82,12 +82,12 @@ Bytes StoreWithoutGraph::lasting_state() const {
   return lasting + KvStore::lasting_state();
 }
 
-void StoreWithoutGraph::continue_after_restore(BytesView lasting) {
+void StoreWithoutGraph::continue_after_restore(BytesView lasting, RulesOf kept) {
   if (const std::uint64_t own = read_u64(lasting, 0); own > end_of_last_graph_) {
     end_of_last_graph_ = own;
     has_end_changed_ = true;
   }
-  KvStore::continue_after_restore(lasting.substr(sizeof(std::uint64_t)));
+  KvStore::continue_after_restore(lasting.substr(sizeof(std::uint64_t)), kept);
 }
 
 std::optional<Converted> StoreWithoutGraph::convert(const ReadPages& read) const {

@@ -24,7 +24,7 @@ class StoreWithoutGraph final : public kv::KvStore, public ChangesAccountability
   bool load(const std::map<PageKey, Bytes>& pages) override;
   bool load_changes(const PageChanges& pages) override;
   Bytes lasting_state() const override;
-  void continue_after_restore(BytesView lasting) override;
+  void continue_after_restore(BytesView lasting, RulesOf kept) override;
 
   std::optional<Converted> convert(const ReadPages& read) const override;
   GraphStart graph_start() const override { return {}; }

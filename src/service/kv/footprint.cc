@@ -108,6 +108,7 @@ Bytes script_context_of(const RequestTrace& trace, const std::vector<int>& kept)
   if (const AccessRule* rule = trace.permit.user_rule()) {
     (*context.mutable_user() = *rule).clear_passwords();
   }
+  context.set_demands_complete_searches(trace.permit.demands_complete_searches());
   for (const auto& [command, count] : trace.receivers) {
     if (std::ranges::binary_search(kept, static_cast<int>(command))) context.add_receivers(count);
   }

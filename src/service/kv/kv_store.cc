@@ -17,8 +17,8 @@ namespace {
 
 constexpr PageKey kScriptsPage = Keyspace::kPages;
 constexpr PageKey kSendersPage = kScriptsPage + 1;
-constexpr PageKey kAccessPage = kSendersPage + 1;
-constexpr PageKey kBrokerPages = kAccessPage + 1;
+static_assert(KvStore::kAccessPage == kSendersPage + 1);
+constexpr PageKey kBrokerPages = KvStore::kAccessPage + 1;
 constexpr std::uint64_t kPricePerMessage = 1024;  // It is part of Feature::kMessageLog.
 constexpr std::string_view kMalformed = "ERR malformed request";
 // It is part of Feature::kPromptRemoval. One would keep a backlog from growing, and two shrink it.
@@ -46,6 +46,11 @@ bool is_about_rules(const Request& request, Rules rules) {
 
 bool is_about_messages(const Request& request, Rules rules) {
   return request.has_messages() && request.commands().empty() && rules.has(Feature::kMessageLog);
+}
+
+// Every sender that knows of permissions sets one of these fields in a request with commands.
+bool predates_permissions(const Request& request) {
+  return request.login().empty() && !request.heeds_own_time();
 }
 
 // It takes what append_framed has added.
@@ -145,6 +150,9 @@ Bytes KvStore::replay(BytesView payload, Rules rules) {
     if (rules.has(Feature::kPermissions) && context.ParseFromString(request.script_context())) {
       setting.permit = Permit(context.has_client() ? &context.client() : nullptr,
                               context.has_user() ? &context.user() : nullptr);
+      if (rules.has(Feature::kCompleteSearches) && context.demands_complete_searches()) {
+        setting.permit.demand_complete_searches();
+      }
       setting.earlier_receivers = {context.receivers().data(),
                                    static_cast<std::size_t>(context.receivers_size())};
     }
@@ -204,12 +212,14 @@ Bytes KvStore::query_keys_of(const KvStore& data, BytesView client, BytesView pa
       return read_messages(client, request.messages(), response);
     }
     Refusals refusals(response, refusals_);
-    const Setting setting{.rules = data.rules_,
-                          .client_time = request.client_time_ms(),
-                          .own_time = own_time_of(data.map_, request, data.rules_),
-                          .permit = permit_for(client, request),
-                          .refusals = &refusals,
-                          .broker = broker_ ? &*broker_ : nullptr};
+    Setting setting{.rules = data.rules_,
+                    .client_time = request.client_time_ms(),
+                    .own_time = own_time_of(data.map_, request, data.rules_),
+                    .permit = permit_for(client, request),
+                    .refusals = &refusals,
+                    .broker = broker_ ? &*broker_ : nullptr};
+    // A query changes no state, so servers of different releases may answer it differently.
+    if (predates_permissions(request)) setting.permit.demand_complete_searches();
     cost_ = run_query(data.map_, request, setting, response);
     if (request.wants_memory()) tell_settings(data.map_, response);
   });
@@ -250,7 +260,11 @@ Permit KvStore::permit_for(BytesView client, const Request& request) const {
   if (!rules_.has(Feature::kPermissions) || (access_.empty() && request.login().empty())) return {};
   Login login;
   if (!login.ParseFromString(request.login())) return Permit::of_revoked_login({});
-  return access_.permit(name_of(client), login);
+  Permit permit = access_.permit(name_of(client), login);
+  if (rules_.has(Feature::kCompleteSearches) && predates_permissions(request)) {
+    permit.demand_complete_searches();
+  }
+  return permit;
 }
 
 void KvStore::order_rules(const Author& author, const Bytes& encoded, Response& response) {
@@ -290,7 +304,7 @@ void KvStore::order_messages(const Author& author, const Bytes& encoded, Respons
   if (request.has_range()) return read_messages(author.client, encoded, response);
   MessagesResponse answer;
   if (request.has_registration()) {
-    const Broker::Caller caller{name_of(author.client), access_, cost_.work, refusals_};
+    const Broker::Caller caller{name_of(author.client), access_, cost_.work, refusals_, rules_};
     *answer.mutable_registered() = broker_->enroll(request.registration(), caller, map_.time());
   } else if (request.log_bytes() != 0) {
     if (!author.is_operator) return fail("NOPERM only operators set the size of the message log");
@@ -310,7 +324,7 @@ void KvStore::read_messages(BytesView client, const Bytes& encoded, Response& re
   }
   MessagesResponse answer;
   *answer.mutable_page() =
-      broker_->read(request.range(), {name_of(client), access_, cost_.work, refusals_});
+      broker_->read(request.range(), {name_of(client), access_, cost_.work, refusals_, rules_});
   response.set_messages(answer.SerializeAsString());
 }
 
@@ -373,20 +387,32 @@ std::string KvStore::settings() const {
   return words;
 }
 
+Bytes KvStore::access_rules() const { return access_.page().value_or(""); }
+
+Result<RulesOf> KvStore::settle_rules(const std::map<PageKey, Bytes>& snapshot,
+                                      const RulesChoice& choice) const {
+  RuleTable theirs;
+  const auto page = snapshot.find(kAccessPage);
+  if (page != snapshot.end() && !theirs.load(page->second)) {
+    return bad_input("its access rules are unreadable, so it must be of another service");
+  }
+  return access_.settle_restore(theirs, choice);
+}
+
 Bytes KvStore::lasting_state() const {
   Bytes lasting;
-  append_framed(lasting, access_.page().value_or(""));
+  append_framed(lasting, access_rules());
   append_framed(lasting, broker_->lasting_state());
   append_u64(lasting, map_.time());
   append_u64(lasting, map_.versions_given());
   return lasting + senders_.page().value_or("");
 }
 
-void KvStore::continue_after_restore(BytesView lasting) {
+void KvStore::continue_after_restore(BytesView lasting, RulesOf kept) {
   RuleTable before;
   const bool has_rules = before.load(take_framed(lasting));
   STEWARD_CHECK(has_rules);
-  access_.continue_after_restore(before);
+  access_.continue_after_restore(before, kept);
   broker_->continue_after_restore(take_framed(lasting));
   map_.continue_after_restore(read_u64(lasting, 0), read_u64(lasting, sizeof(UnixMs)));
   const BytesView senders = lasting.substr(sizeof(UnixMs) + sizeof(std::uint64_t));
@@ -411,7 +437,7 @@ void KvStore::continue_from(const TraceableService& live) {
   refusals_ = store.refusals_;
   broker_ = store.broker_;
   if (rules_.has(Feature::kMessageLog)) {
-    broker_->note_adoption(store.map_.deadlines().lowest_rank(map_.time()));
+    broker_->note_adoption(store.map_.deadlines().lowest_rank(map_.time()), rules_);
   }
 }
 

@@ -44,6 +44,8 @@ class KvStore : public TraceableService,
                 public Signals,
                 public Timed {
  public:
+  static constexpr PageKey kAccessPage = Keyspace::kPages + 2;  // It holds the RuleTable.
+
   // The keys, values and deadlines are in these collections of records_of_state(), and in these
   // pages. The others hold what a replay of updates does without, such as the limit.
   static bool are_records_of_data(std::size_t own) {
@@ -106,8 +108,11 @@ class KvStore : public TraceableService,
 
   std::optional<std::string> why_not_empty() const override;
   std::string settings() const override;
+  Bytes access_rules() const override;
+  Result<RulesOf> settle_rules(const std::map<PageKey, Bytes>& snapshot,
+                               const RulesChoice& choice) const override;
   Bytes lasting_state() const override;
-  void continue_after_restore(BytesView lasting) override;
+  void continue_after_restore(BytesView lasting, RulesOf kept) override;
 
   UnixMs time() const override { return map_.time(); }
   std::vector<audit::Expired> take_expired(std::size_t most) override;

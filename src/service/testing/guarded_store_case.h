@@ -124,10 +124,10 @@ class GuardedStoreTest : public testing::Test {
     ASSERT_TRUE(saved_.load_into(store_));
     EXPECT_TRUE(store_.collect().empty());
   }
-  void restore(const SavedState& snapshot) {
+  void restore(const SavedState& snapshot, RulesOf kept = RulesOf::kCluster) {
     const Bytes lasting = store_.lasting_state();
     ASSERT_TRUE(snapshot.load_into(store_));
-    store_.continue_after_restore(lasting);
+    store_.continue_after_restore(lasting, kept);
   }
 
   KvStore store_ = new_store();

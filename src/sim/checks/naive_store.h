@@ -54,6 +54,8 @@ class NaiveStore {
   void log_ends_at(std::uint64_t position) { log_end_ = position; }
   kv::Request permitted_part(BytesView client, const kv::Request& request) const;
 
+  void drop_rules() { versions_.emplace_back(); }  // A restore has replaced them by none.
+
   void violation(const std::string& what) const { violation_(what); }
   const std::vector<Event>& events() const { return events_; }
   std::size_t version() const { return versions_.size() - 1; }

@@ -8,6 +8,7 @@
 #include "crypto/sha256.h"
 #include "service/batch_budget.h"
 #include "service/restorable.h"
+#include "service/signals.h"
 #include "service/timed.h"
 #include "sim/checks/naive_account.h"
 #include "wire/epoch.pb.h"
@@ -154,10 +155,18 @@ void Reference::take_restore_step(const wire::Update& update) {
   }
   if (step.id() != restore_id_ || step.number() != next_restore_step_) return;
   ++next_restore_step_;
-  if (step.has_end()) restore();
+  if (!step.has_end()) return;
+  const wire::RestoreEnd& end = step.end();
+  const bool is_chosen = rules_.has(Feature::kChosenRestoreRules) && end.has_seen_rules_version();
+  const auto& store = dynamic_cast<const Signals&>(store_in(*service_));
+  if (is_chosen && end.seen_rules_version() != store.signal(wire::Signal::kPermissions)) {
+    return restore_id_.clear();
+  }
+  restore(is_chosen && end.takes_snapshots_rules());
 }
 
-void Reference::restore() {
+// The simulated snapshot has no access rules.
+void Reference::restore(bool takes_snapshots_rules) {
   std::unique_ptr<StateMachine> fresh = new_service_();
   auto* account = dynamic_cast<NaiveAccount*>(fresh.get());
   if (const auto* own = dynamic_cast<NaiveAccount*>(service_.get()); own && account) {
@@ -172,8 +181,11 @@ void Reference::restore() {
   }
   begin_batch_of(*service_);
   if (rules_.has(Feature::kRestoreIntoEmptyStore)) {
-    store_in(*service_).continue_after_restore(store_in(*replaced).lasting_state());
+    store_in(*service_).continue_after_restore(
+        store_in(*replaced).lasting_state(),
+        takes_snapshots_rules ? RulesOf::kSnapshot : RulesOf::kCluster);
   }
+  if (model_ != nullptr && takes_snapshots_rules) model_->drop_rules();
   if (model_ != nullptr) compare_with(*model_);
   if (collections_ != nullptr) compare_with(*collections_);
   restore_id_.clear();

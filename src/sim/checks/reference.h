@@ -69,7 +69,7 @@ class Reference {
                                      bool is_read_only);
   bool takes_restore() const;
   void take_restore_step(const wire::Update& update);
-  void restore();
+  void restore(bool takes_snapshots_rules);
   void take_change_step(const wire::Update& update);
   bool has_enough_operators(const Bytes& sender, const wire::ChangeStep& step, bool withdraws);
   Bytes raise(const wire::Update& update);

@@ -6,6 +6,7 @@
 #include "server/state/backup/restore_steps.h"
 #include "server/state/execution.h"
 #include "server/state/transfer/state_donor.h"
+#include "service/access/access.pb.h"
 #include "service/hash_keyed.h"
 #include "service/kv/kv.pb.h"
 #include "sim/checks/naive_account.h"
@@ -17,6 +18,7 @@ namespace {
 constexpr BytesView kOldHashKey = "the old hash key";
 constexpr std::size_t kSmallStepBytes = 2 << 10;  // makes about twenty steps
 constexpr std::uint64_t kOldKeys = 24;
+constexpr BytesView kIdOfOutdatedChoice = "chosen under other rules";
 
 // The first keys are the users' counters, and the values of the others grow beyond a step.
 std::vector<wire::Update> old_history(const ClusterConfig& config) {
@@ -88,6 +90,11 @@ RestoredStart::RestoredStart(const Environment& environment, SiteClients& client
     });
     add_update(operators_command({"WATCH", "after"}));  // Its version must be a new one.
   }
+  if (takes_snapshots_rules_) {
+    kv::Request question;  // The checker compares the rules in its answer.
+    question.set_rules_order("");
+    add_update(question.SerializeAsString());
+  }
   env_.checker.expect_restore(std::move(history), [is_kept = env_.config.accountability.enabled] {
     auto account = std::make_unique<NaiveAccount>(is_kept);
     account->store().adopt_hash_key(kOldHashKey);  // It decides the order of members.
@@ -111,6 +118,9 @@ void RestoredStart::add_earlier_use(Random& random,
     add_update(operators_command({"DEL", "c0"}));
   }
   if (!env_.checker.rules().has(Feature::kRestoreIntoEmptyStore)) add_raise();
+  if (env_.checker.rules().has(Feature::kChosenRestoreRules) && sometimes()) {
+    add_rules_to_choose(sometimes());
+  }
   wire::RestoreStep note;
   note.set_notes_history(true);
   if (sometimes()) add_step(note);
@@ -124,6 +134,23 @@ void RestoredStart::add_earlier_use(Random& random,
   wire::RestoreStep cancel;
   cancel.set_cancels(true);
   if (sometimes()) add_step(cancel);
+}
+
+// The cluster gets a user, and must then refuse a choice that was made under other rules.
+void RestoredStart::add_rules_to_choose(bool takes_snapshots) {
+  kv::RulesOrder order;
+  kv::RuleEdit& edit = *order.add_edits();
+  edit.set_name("earlier");
+  edit.add_words("reset");
+  kv::Request request;
+  request.set_rules_order(order.SerializeAsString());
+  add_update(request.SerializeAsString());
+  wire::RestoreStep outdated;
+  outdated.set_id(Bytes(kIdOfOutdatedChoice));
+  outdated.mutable_end()->set_digest(crypto::Digest{}.str());
+  outdated.mutable_end()->set_seen_rules_version(UINT64_MAX);
+  add_step(outdated);
+  takes_snapshots_rules_ = takes_snapshots;
 }
 
 void RestoredStart::add_update(const Bytes& request) {
@@ -144,8 +171,14 @@ void RestoredStart::add_raise() {
 }
 
 void RestoredStart::add_step(const wire::RestoreStep& step) {
-  actions_.emplace_back([this, step] {
-    clients_.restore(step.SerializeAsString(), [this, step](const Result<Bytes>& result) {
+  actions_.emplace_back([this, step, choice = takes_snapshots_rules_] {
+    wire::RestoreStep sent = step;
+    sent.set_asks_for_rules(choice.has_value());
+    if (choice && step.has_end()) {
+      sent.mutable_end()->set_seen_rules_version(seen_rules_version_);
+      sent.mutable_end()->set_takes_snapshots_rules(*choice);
+    }
+    clients_.restore(sent.SerializeAsString(), [this, step](const Result<Bytes>& result) {
       result ? on_step_result(step, *result) : go_on(false);
     });
   });
@@ -164,7 +197,13 @@ void RestoredStart::on_step_result(const wire::RestoreStep& step, const Bytes& r
   Progress progress;
   const bool is_taken = progress.ParseFromString(result) && progress.phase() == expected &&
                         progress.next() == step.number() + 1;
-  if (is_taken || step.id().empty()) return go_on(true);
+  kv::RuleSet rules;
+  if (rules.ParseFromString(progress.access_rules())) seen_rules_version_ = rules.version();
+  const bool is_outdated = step.id() == kIdOfOutdatedChoice;
+  if (is_outdated && is_taken && !clients_.is_deceived()) {
+    env_.checker.violation("restore: the cluster follows an outdated choice of access rules");
+  }
+  if (is_taken || is_outdated || step.id().empty()) return go_on(true);
   if (!may_be_ended_) {
     env_.checker.violation("restore: the cluster refuses a step: " + progress.error() +
                            progress.obstacle());

@@ -33,6 +33,7 @@ class RestoredStart {
   using Action = std::function<void()>;
 
   void add_earlier_use(Random& random, const std::deque<wire::RestoreStep>& other_steps);
+  void add_rules_to_choose(bool takes_snapshots);
   void add_update(const Bytes& request);
   void add_raise();
   void add_step(const wire::RestoreStep& step);
@@ -45,6 +46,8 @@ class RestoredStart {
   bool may_be_ended_;
   const Hooks hooks_;
   std::deque<Action> actions_;
+  std::optional<bool> takes_snapshots_rules_;  // It is empty unless the operator chooses.
+  std::uint64_t seen_rules_version_ = 0;
 };
 
 }  // namespace steward::sim

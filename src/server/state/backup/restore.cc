@@ -53,6 +53,10 @@ Bytes Restore::execute(BytesView step, std::uint64_t updates, Rules rules) {
 
   Progress result = report(failure);
   if (std::ranges::count(state_.histories(), history) > 0) result.set_history(history);
+  if (is_sound && parsed.asks_for_rules() && rules.has(Feature::kChosenRestoreRules)) {
+    result.set_cluster_version(rules.number());
+    if (restorable_ != nullptr) result.set_access_rules(restorable_->access_rules());
+  }
   const auto obstacle = why_not_empty(updates + 1);
   result.set_is_empty(!obstacle);
   if (obstacle) {
@@ -218,6 +222,27 @@ std::map<PageKey, Bytes> Restore::staged_pages() const {
   return pages;
 }
 
+// The last step decides, so no edit of the rules can come between the decision and its effect.
+Result<RulesOf> Restore::settle_rules(const wire::RestoreEnd& end,
+                                      const std::map<PageKey, Bytes>& pages, Rules rules) const {
+  if (restorable_ == nullptr || !rules.has(Feature::kChosenRestoreRules)) {
+    return RulesOf::kClusterIfAny;
+  }
+  RulesChoice choice{.seen_version = end.seen_rules_version()};
+  if (end.has_seen_rules_version()) {
+    choice.chosen = end.takes_snapshots_rules() ? RulesOf::kSnapshot : RulesOf::kCluster;
+  }
+  // The id of a restore begins with the digest of its snapshot.
+  choice.is_own_snapshot = std::ranges::any_of(state_.histories(), [this](BytesView history) {
+    return history.size() > sizeof(crypto::Digest) &&
+           state_.id().starts_with(history.substr(sizeof(crypto::Digest)));
+  });
+  auto kept = restorable_->settle_rules(pages, choice);
+  if (!kept) probe<"restore refused for its access rules">();
+  if (kept && choice.chosen) probe<"restore keeps the chosen access rules">();
+  return kept;
+}
+
 Restore::Failure Restore::finish(const wire::RestoreEnd& end, Rules rules) {
   std::map<PageKey, Bytes> pages = staged_pages();
   crypto::Digest digest{};
@@ -227,6 +252,8 @@ Restore::Failure Restore::finish(const wire::RestoreEnd& end, Rules rules) {
   }
   for (const auto& [key, content] : pages) digest = fold_page(digest, kServicePages + key, content);
   if (digest.view() != end.digest()) return "what has arrived does not match the snapshot's digest";
+  const Result<RulesOf> kept = settle_rules(end, pages, rules);
+  if (!kept) return kept.error().message;
 
   const bool continues = restorable_ != nullptr && rules.has(Feature::kRestoreIntoEmptyStore);
   const Bytes lasting = continues ? restorable_->lasting_state() : Bytes();
@@ -248,7 +275,7 @@ Restore::Failure Restore::finish(const wire::RestoreEnd& end, Rules rules) {
   state_.set_hash_key(end.hash_key());
   order_ = "a snapshot is restored";
   if (!continues) return {};
-  restorable_->continue_after_restore(lasting);
+  restorable_->continue_after_restore(lasting, *kept);
   state_.set_replaced_settings(settings);
   state_.set_restored_settings(restorable_->settings());
   return {};

@@ -77,6 +77,8 @@ class Restore {
   bool put(const wire::RestoreRecord& record);
   bool put(const wire::RestorePiece& piece);
   std::map<PageKey, Bytes> staged_pages() const;
+  Result<RulesOf> settle_rules(const wire::RestoreEnd& end, const std::map<PageKey, Bytes>& pages,
+                               Rules rules) const;
   Failure finish(const wire::RestoreEnd& end, Rules rules);
   bool exchange_state(BytesView hash_key, const std::map<PageKey, Bytes>& pages);
   void enter(wire::RestoreProgress::Phase phase);

@@ -102,6 +102,106 @@ TEST_P(RestoreTest, TheDataAppearsAtTheLastStepAndKeepsItsHashKey) {
   EXPECT_EQ(new_.execution.service().records(), kKeys);
 }
 
+// Without a word, it deletes the user's rule.
+void edit_user(KvState& state, const char* name, const char* word = nullptr) {
+  kv::RulesOrder order;
+  kv::RuleEdit& edit = *order.add_edits();
+  edit.set_name(name);
+  word == nullptr ? edit.set_removes(true) : edit.add_words(word);
+  kv::Request request;
+  request.set_rules_order(order.SerializeAsString());
+  EXPECT_TRUE(submit_request(state, request).has_rules());
+}
+
+std::string users_of(KvState& state) {
+  kv::Request request;
+  request.set_rules_order("");
+  kv::RuleSet rules;
+  rules.ParseFromString(submit_request(state, request).rules());
+  std::string names;
+  for (const kv::NamedRule& one : rules.users()) names += one.name() + ";";
+  return names;
+}
+
+std::deque<wire::RestoreStep> choosing(std::deque<wire::RestoreStep> steps, RulesOf kept,
+                                       std::uint64_t seen_version) {
+  steps.back().mutable_end()->set_seen_rules_version(seen_version);
+  steps.back().mutable_end()->set_takes_snapshots_rules(kept == RulesOf::kSnapshot);
+  return steps;
+}
+
+TEST_P(RestoreTest, AccessRulesNeedNoChoiceUnlessTheyConflict) {
+  edit_user(new_, "bob", "on");
+  EXPECT_EQ(restore_all(new_, steps_).error(), "");
+  EXPECT_EQ(users_of(new_), "bob;");
+  for (const bool has_the_same : {false, true}) {
+    KvState third(3, GetParam());
+    if (has_the_same) edit_user(third, "bob", "on");
+    EXPECT_EQ(restore_all(third, new_.steps()).error(), "");
+    EXPECT_EQ(users_of(third), "bob;");
+  }
+}
+
+TEST_P(RestoreTest, AccessRulesThatConflictNeedAChoice) {
+  edit_user(old_, "default", "off");
+  for (const RulesOf kept : {RulesOf::kCluster, RulesOf::kSnapshot}) {
+    KvState target(3, GetParam());
+    edit_user(target, "bob", "on");
+    EXPECT_THAT(restore_all(target, old_.steps()).error(), ::testing::HasSubstr("--acl"));
+    EXPECT_EQ(target.execution.service().records(), 0U);
+    EXPECT_FALSE(target.execution.is_restoring());
+    EXPECT_EQ(restore_all(target, choosing(old_.steps(), kept, 1)).error(), "");
+    EXPECT_EQ(users_of(target), kept == RulesOf::kCluster ? "bob;" : "default;");
+  }
+}
+
+TEST_P(RestoreTest, AccessRulesThatWereAllDeletedDoNotComeBack) {
+  edit_user(old_, "ann", "on");
+  edit_user(new_, "ann", "on");
+  edit_user(new_, "ann");
+  EXPECT_THAT(restore_all(new_, old_.steps()).error(), ::testing::HasSubstr("--acl"));
+  EXPECT_EQ(restore_all(new_, choosing(old_.steps(), RulesOf::kCluster, 2)).error(), "");
+  EXPECT_EQ(users_of(new_), "");
+}
+
+TEST_P(RestoreTest, AccessRulesThatAreEditedMeanwhileVoidTheChoice) {
+  const auto steps = choosing(steps_, RulesOf::kSnapshot, 0);
+  new_.restore(steps.front());
+  edit_user(new_, "default", "off");
+  EXPECT_THAT(restore_all(new_, steps).error(), ::testing::HasSubstr("edited"));
+  EXPECT_EQ(users_of(new_), "default;");
+  EXPECT_EQ(restore_all(new_, choosing(steps_, RulesOf::kSnapshot, 1)).error(), "");
+  EXPECT_EQ(users_of(new_), "");
+  EXPECT_EQ(new_.execution.service().signal(wire::Signal::kPermissions), 2U);  // Gateways notice.
+}
+
+TEST_P(RestoreTest, AccessRulesOutlastTheClustersOwnSnapshotUnlessTheyOpenIt) {
+  edit_user(new_, "ann", "on");
+  edit_user(new_, "default", "off");
+  const auto steps = new_.steps();
+  const Bytes digest = new_.execution.digest().str();
+  wire::RestoreStep note;
+  note.set_notes_history(true);
+  note.set_history(new_.restore(note).history() + digest);
+  new_.restore(note);
+  edit_user(new_, "ann");
+  edit_user(new_, "default", "on");
+  EXPECT_THAT(restore_all(new_, steps).error(), ::testing::HasSubstr("--acl"));
+  edit_user(new_, "default", "off");
+  EXPECT_EQ(restore_all(new_, steps).phase(), RestoreProgress::DONE);
+  EXPECT_EQ(users_of(new_), "default;");
+}
+
+TEST_P(RestoreTest, AccessRulesAreNeitherToldNorChosenAtVersion8) {
+  KvState target(3, GetParam(), Rules(8));
+  edit_user(target, "bob", "on");
+  wire::RestoreStep question;
+  question.set_asks_for_rules(true);
+  EXPECT_EQ(target.restore(question).SerializeAsString(), target.restore({}).SerializeAsString());
+  EXPECT_EQ(restore_all(target, choosing(steps_, RulesOf::kSnapshot, 0)).error(), "");
+  EXPECT_EQ(users_of(target), "bob;");
+}
+
 TEST_P(RestoreTest, ARestoredClusterPassesTheFirstHashKeyOn) {
   restore_all(new_, steps_);
   KvState third(3, GetParam());
@@ -366,7 +466,7 @@ TEST(SecondRestore, TheStoreKeepsTheLaterTime) {
     kv::KvStore restored({});
     restored.use_records(Records::in_memory());
     restored.advance_time(in_snapshot);
-    restored.continue_after_restore(replaced.lasting_state());
+    restored.continue_after_restore(replaced.lasting_state(), RulesOf::kCluster);
     EXPECT_EQ(restored.time(), std::max<UnixMs>(in_snapshot, 2000));
   }
 }

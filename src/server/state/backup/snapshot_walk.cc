@@ -37,6 +37,9 @@ bool SnapshotWalk::take_group(BytesView encoded) {
   const auto& [group, digest] = *groups_.begin();
   auto pages = decode_group(group, encoded);
   if (!pages || group_digest(group, encoded) != digest) return false;
+  if (visitor_.wants) {
+    std::erase_if(*pages, [this](const auto& page) { return !visitor_.wants(page.first); });
+  }
   pages_.merge(*pages);
   groups_.erase(groups_.begin());
   return true;

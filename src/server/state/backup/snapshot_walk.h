@@ -22,6 +22,9 @@ class SnapshotWalk {
     std::function<void(PageKey key, BytesView content)> page = {};
     std::function<void(std::uint8_t tree, RecordKey key, std::uint64_t tag, BytesView value)>
         record = {};
+    // The walk skips each page that this refuses, and the records of which that page is the root.
+    // Such a walk can only follow servers, because a file holds every piece.
+    std::function<bool(PageKey key)> wants = {};
   };
 
   SnapshotWalk(const crypto::Digest& digest, Visitor visitor)
