@@ -4,7 +4,8 @@ add_library(steward_verbs OBJECT
   cluster/gateway_monitor.cc cluster/gone.cc cluster/init.cc cluster/maxmemory.cc
   cluster/new_cluster.cc cluster/ready.cc cluster/rules.cc cluster/scripts.cc cluster/server.cc
   cluster/stopped_cluster.cc cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc
-  graph/advisory_columns.cc graph/archived_graph.cc graph/curve.cc graph/exported_updates.cc
+  graph/advisory_columns.cc graph/advisory_prose.cc
+  graph/archived_graph.cc graph/curve.cc graph/exported_updates.cc
   graph/graph.cc graph/graph_archive.cc graph/graph_ask.cc graph/graph_bad.cc graph/graph_doubts.cc
   graph/graph_export.cc graph/graph_impact.cc graph/graph_import.cc graph/graph_input.cc
   graph/graph_live.cc graph/graph_names.cc graph/graph_picture.cc graph/graph_progress.cc
@@ -17,7 +18,8 @@ add_library(steward_verbs OBJECT
   reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/key_backups.cc
   reconfigure/new_keys.cc reconfigure/open_changes.cc reconfigure/show.cc
   reconfigure/site_return.cc reconfigure/stranded_clients.cc reconfigure/graph_changes.cc
-  snapshot/certificate.cc
+  snapshot/certificate.cc snapshot/fetched_store.cc snapshot/held_state.cc
+  snapshot/restored_rules.cc snapshot/scratch_tape.cc
   snapshot/earlier_pieces.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc
   snapshot/size_counter.cc snapshot/snapshot.cc snapshot/snapshot_files.cc
   snapshot/snapshot_info.cc snapshot/snapshot_servers.cc status/catch_up_status.cc
@@ -26,7 +28,7 @@ add_library(steward_verbs OBJECT
   status/server_lists.cc status/slowness.cc status/status.cc status/status_table.cc
   status/stored.cc status/stuck_status.cc
   acl/acl.cc acl/rule_report.cc acl/typed_rule.cc client/own_rule.cc graph/user_marks.cc
-  cluster/command_file.cc cluster/key_copier.cc cluster/value_reader.cc)
+  cluster/command_file.cc cluster/key_copier.cc cluster/value_reader.cc cluster/notifications.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)
@@ -56,7 +58,7 @@ add_dependencies(steward_without_sim steward-trusted)
 
 steward_test(cli
   SOURCES client/presentable.cc client/presentable_test.cc client/witnesses.cc graph/advisory.cc
-    graph/advisory_columns.cc
+    graph/advisory_columns.cc graph/advisory_prose.cc
     graph/advisory_test.cc graph/archived_graph.cc graph/archived_graph_test.cc graph/curve.cc
     graph/curve_test.cc graph/exported_updates.cc graph/graph_names.cc graph/graph_names_test.cc
     graph/time_of_day.cc graph/time_of_day_test.cc snapshot/certificate.cc

@@ -148,8 +148,10 @@ class Backups(CommandCase):
         self.assertIn("NOPERM", self.steward("restore", "saved", code=REFUSED))
         self.delete_rules()
         self.steward("acl set", "--user bob on")
-        for user in ("bob", "ann"):  # The second time, the cluster has no rules of its own.
-            self.steward("restore", "saved")
+        # The second time, the cluster has no rules of its own.
+        for user, choice in ("bob", "cluster"), ("ann", "snapshot"):
+            self.assertIn("--acl", self.steward("restore", "saved", code=REFUSED))
+            self.steward("restore", f"saved --acl {choice}")
             self.assertEqual(self.command("MGET", "a:1", "b:1"), [b"1", b"2"])
             self.assertCountEqual(self.rules()["users"], [user, "default"])
             self.command("FLUSHALL")

@@ -98,7 +98,7 @@ class CollectionBackups(SnapshotCase):
     def back_up_during(self, cluster, change, times):
         """The full pipe holds the backup in the first page of the list while that is changed."""
         self.fill_queue(cluster)
-        with subprocess.Popen(self.command(cluster, "backup"), pipesize=4096,
+        with subprocess.Popen(self.command(cluster, "backup", "--key-by-key"), pipesize=4096,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE) as backup:
             lines = []
             for line in backup.stdout:

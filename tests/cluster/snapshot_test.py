@@ -84,9 +84,9 @@ class SnapshotCase(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
 
-    def interrupt_restore(self, cluster):
+    def interrupt_restore(self, cluster, *more):
         """The command runs in short turns, so that it cannot finish before it is killed."""
-        with subprocess.Popen(self.command(cluster, "restore", self.snapshot),
+        with subprocess.Popen(self.command(cluster, "restore", self.snapshot, *more),
                               stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as restore:
             def has_begun():
                 restore.send_signal(signal.SIGCONT)

@@ -34,11 +34,8 @@ std::map<std::string, kv::AccessRule> users_in(const kv::RuleSet& rules) {
   return all;
 }
 
-void print_user_rule(const std::string& name, kv::AccessRule rule) {
-  const int count = rule.passwords_size();
-  rule.clear_passwords();
-  fmt::print("user {} {}{}\n", name, kv::describe_rule(rule, false),
-             count == 0 ? "" : fmt::format(" ({} password{})", count, count == 1 ? "" : "s"));
+void print_user_rule(const std::string& name, const kv::AccessRule& rule) {
+  fmt::print("{}\n", describe_user(name, rule));
 }
 
 void print_key_rule(const std::string& name, const kv::AccessRule* rule, KeyStanding standing) {
@@ -76,6 +73,16 @@ void warn_about_key(const kv::AccessRule& rule, KeyStanding standing) {
   }
 }
 
+}  // namespace
+
+std::string describe_user(const std::string& name, kv::AccessRule rule) {
+  const int count = rule.passwords_size();
+  rule.clear_passwords();
+  return fmt::format(
+      "user {} {}{}", name, kv::describe_rule(rule, false),
+      count == 0 ? "" : fmt::format(" ({} password{})", count, count == 1 ? "" : "s"));
+}
+
 void warn_about_open_access(const kv::RuleSet& rules, const crypto::KeyDirectory& keys) {
   if (rules.clients().empty() && rules.users().empty()) return;
   std::vector<std::string> open;
@@ -96,8 +103,6 @@ void warn_about_open_access(const kv::RuleSet& rules, const crypto::KeyDirectory
         "that, run `steward acl set --user default -- off`\n");
   }
 }
-
-}  // namespace
 
 const kv::AccessRule* find_rule(const kv::RuleSet& rules, bool of_client, const std::string& name) {
   for (const kv::NamedRule& one : of_client ? rules.clients() : rules.users()) {

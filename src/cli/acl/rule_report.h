@@ -12,6 +12,9 @@ namespace steward::cli {
 // Returns nullptr if there is none. The user "default" always has a rule.
 const kv::AccessRule* find_rule(const kv::RuleSet& rules, bool of_client, const std::string& name);
 
+std::string describe_user(const std::string& name, kv::AccessRule rule);  // It shows no hash.
+void warn_about_open_access(const kv::RuleSet& rules, const crypto::KeyDirectory& keys);
+
 // `rules` are those after the edit.
 void report_edit(const kv::RuleEdit& edit, const kv::RuleSet& rules,
                  const crypto::KeyDirectory& keys);

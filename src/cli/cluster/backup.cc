@@ -5,8 +5,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
+#include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <system_error>
 #include <vector>
@@ -20,7 +23,9 @@
 #include "cli/commands.h"
 #include "cli/out_file.h"
 #include "cli/snapshot/certificate.h"
+#include "cli/snapshot/fetched_store.h"
 #include "cli/snapshot/snapshot.h"
+#include "common/features.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "service/access/rule_table.h"
@@ -33,6 +38,7 @@ namespace {
 constexpr int kKeysAtOnce = 1000;
 // Longer than a cluster takes to replace a leader, or a leader site.
 constexpr Duration kPatienceWithOrdering = 20s;
+constexpr Duration kPauseBetweenCounts = 5s;
 
 class Backup {
  public:
@@ -50,12 +56,24 @@ class Backup {
     return response->values(0).integer();
   }
 
+  // It asks for a command that came with the same cluster version, because servers of every release
+  // answer that, even if they cannot order.
+  Result<bool> has_snapshots() {
+    static_assert(Rules::first_with(Feature::kExpiry).is(Rules::first_with(Feature::kRestore)));
+    kv::Request request;
+    add_command(request, {"PEXPIRETIME", ""});
+    const auto response = ask(request, false);
+    if (!response) return response.error();
+    return !response->values(0).error().starts_with("ERR unknown command");
+  }
+
   // How many keys were written.
   Result<std::uint64_t> copy() {
     if (Status allowed = check_rule(); !allowed) return allowed.error();
     CommandFile file(out_);
     KeyCopier copier([this](const kv::Request& request) { return ask(request, false); }, file);
     Bytes cursor = "0";
+    auto shown_at = std::chrono::steady_clock::now();
     do {
       const auto response = scan(cursor);
       if (!response) return response.error();
@@ -63,12 +81,15 @@ class Backup {
       if (parts.values_size() != 2) return senseless_answer();
       cursor = parts.values(0).bulk();
       if (Status status = copier.copy(parts.values(1).array()); !status) return status.error();
+      if (const auto now = std::chrono::steady_clock::now(); now - shown_at > kPauseBetweenCounts) {
+        process::remark("written so far: {} keys\n", file.keys());
+        shown_at = now;
+      }
     } while (cursor != "0");
     if (out_ == stdout) process::flush_answer();
     return file.keys();
   }
 
- private:
   Status check_rule() {
     const auto own = OwnRule::ask([this](const Bytes& payload) { return source_(payload, false); },
                                   accountability_);
@@ -77,6 +98,7 @@ class Backup {
     return own->check_reads_everything();
   }
 
+ private:
   // The other commands fail if the rule forbids them, but SCAN silently omits keys. Its answer
   // therefore counts only if no rule has changed between the checks before and after it.
   Result<kv::Response> scan(const Bytes& cursor) {
@@ -129,12 +151,33 @@ struct BackupFlags {
   std::string verify;
   bool never_stale = false;
   bool allow_stale = false;
+  bool key_by_key = false;
 };
 
 Result<std::uint64_t> copy_all(Backup& backup, Result<std::int64_t> keys) {
   if (!keys) return keys.error();
   process::remark("copying {} keys\n", *keys);
   return backup.copy();
+}
+
+// `store` is a StoppedServer or a FetchedStore, so it does not change.
+template <class Store>
+Result<std::uint64_t> copy_local(const Store& store, bool accountability, std::FILE* out) {
+  const auto ask = [&store](const Bytes& payload, bool /*ordered*/) {
+    return store.query(payload);
+  };
+  Backup backup(ask, accountability, out);
+  return copy_all(backup, backup.count_keys(false));
+}
+
+// /tmp comes last, because it often lies in memory.
+std::optional<std::string> folder_for_state(const BackupFlags& flags) {
+  if (!flags.out.empty()) return std::filesystem::path(flags.out).replace_filename(".").string();
+  const char* const named = ::secure_getenv("TMPDIR");
+  for (const char* folder : {named, "/var/tmp", "/tmp"}) {
+    if (folder != nullptr && ::access(folder, W_OK | X_OK) == 0) return folder;
+  }
+  return std::nullopt;
 }
 
 SiteClientOptions client_of(const BackupFlags& flags) {
@@ -212,10 +255,50 @@ class ClusterBackup {
     auto client = SiteClient::open(*std::move(backend));
     if (!client) return client.error();
     client_ = std::move(*client);
+    hold_ = {.site = site,
+             .deadline = options.deadline,
+             .age = ordered ? HeldState::Age::kRecent : HeldState::Age::kPresent,
+             .trusts_site = site == named_ && !config_.cross_site_answers};
     return backup_.count_keys(ordered);
   }
 
-  Result<std::uint64_t> copy(const Result<std::int64_t>& keys) { return copy_all(backup_, keys); }
+  Result<std::uint64_t> copy(const Result<std::int64_t>& keys) {
+    if (!keys) return keys.error();
+    if (Status allowed = backup_.check_rule(); !allowed) return allowed.error();
+    if (flags_.key_by_key) return copy_key_by_key(*keys, "omit --key-by-key");
+    if (!check_operator(flags_.client.connection)) {
+      return copy_key_by_key(*keys, "use an operator's key (--client)");
+    }
+    const auto has_snapshots = backup_.has_snapshots();
+    if (!has_snapshots) return has_snapshots.error();
+    if (!*has_snapshots) return copy_key_by_key(*keys, "run `steward rules --raise` first");
+    const auto folder = folder_for_state(flags_);
+    if (!folder) return copy_key_by_key(*keys, "use --out, or set TMPDIR to a writable folder");
+    return copy_one_state(*keys, *folder);
+  }
+
+  Result<std::uint64_t> copy_one_state(std::int64_t keys, const std::string& folder) {
+    const auto own = own_client(flags_.client.connection);
+    if (!own) return own.error();
+    const auto store = FetchedStore::fetch(**own, hold_, folder);
+    if (store) return copy_local(*store, /*accountability=*/false, out_);
+    // The survivors of a broken cluster may agree on each value, and yet on no position.
+    if (hold_.age == HeldState::Age::kPresent && store.error().code == ErrorCode::kUnavailable) {
+      return copy_key_by_key(keys, "repeat the backup when the cluster orders updates again");
+    }
+    return Error{
+        store.error().code,
+        store.error().message +
+            ". While nobody writes, --key-by-key makes the same copy without fetching a state"};
+  }
+
+  Result<std::uint64_t> copy_key_by_key(std::int64_t keys, const char* remedy) {
+    process::remark(
+        "warning: the keys are read one after the other. If clients write meanwhile, the copy may "
+        "lack or repeat elements that move, such as jobs. For a copy of one moment, {}\n",
+        remedy);
+    return copy_all(backup_, keys);
+  }
 
   Result<std::uint64_t> copy_stale(SiteId most_advanced) {
     auto keys = begin(most_advanced, /*ordered=*/false);
@@ -256,6 +339,7 @@ class ClusterBackup {
   const SiteId named_;
   std::FILE* const out_;
   std::unique_ptr<SiteClient> client_;
+  HeldState::Options hold_;  // for the site of `client_`
   Backup backup_{[this](const Bytes& payload, bool ordered) {
                    return ordered ? client_->submit(payload) : client_->query(payload);
                  },
@@ -270,11 +354,7 @@ Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const Backu
       "warning: this is one server's state at sequence {}, which no other server confirms. The "
       "copy may be stale: it may lack the newest writes\n",
       server->executed());
-  const auto ask = [&server](const Bytes& payload, bool /*ordered*/) {
-    return server->query(payload);
-  };
-  Backup backup(ask, server->keeps_graph(), out);
-  return copy_all(backup, backup.count_keys(false));
+  return copy_local(*server, server->keeps_graph(), out);
 }
 
 Status run_on_snapshot(const BackupFlags& flags) {
@@ -304,8 +384,11 @@ Status write_commands(const BackupFlags& flags) {
   Status written = flags.out.empty()
                        ? write(stdout)
                        : write_whole_file(flags.out, CommandFile::can_begin_with, write);
-  if (written) process::remark("{} keys are copied\n", keys);
-  return written;
+  if (!written) return written;
+  process::remark(
+      "the copy leaves out access rules and users (`steward acl`); only --snapshot saves them\n");
+  process::remark("{} keys are copied\n", keys);
+  return {};
 }
 
 int run(const BackupFlags& flags) {
@@ -327,9 +410,11 @@ void add_backup(process::Verb app, int& exit_code) {
       "  steward backup --out FILE       writes all keys and values as Redis commands;\n"
       "                                  without --out, to standard output\n"
       "`steward restore` puts a snapshot into an empty store. The Redis commands go into\n"
-      "any Steward cluster or Redis server with `redis-cli -p PORT --pipe < FILE`, but\n"
-      "are not of one moment if clients write meanwhile. That backup fails if the elements\n"
-      "of a long list keep moving. Loading builds each hash, set, list and sorted set as\n"
+      "any Steward cluster or Redis server with `redis-cli -p PORT --pipe < FILE`. With an\n"
+      "operator's key, they are of one moment: the command first fetches one state into a\n"
+      "temporary file beside FILE, or without --out in $TMPDIR or /var/tmp. With another\n"
+      "key, or below cluster version 7, it warns and works as with --key-by-key.\n"
+      "Loading builds each hash, set, list and sorted set as\n"
       "KEY:steward-restoring, and renames it; repeat it after an error or interruption.\n"
       "Both kinds are confirmed by enough servers to be trusted, and have every write\n"
       "that was acknowledged before the start. If the cluster orders nothing for 20 s,\n"
@@ -361,6 +446,13 @@ void add_backup(process::Verb app, int& exit_code) {
                       "replaces an earlier backup, only if the backup succeeds")
           .not_empty()
           .excludes(snapshot);
+  const process::Option key_by_key =
+      verb.add_flag("--key-by-key", flags->key_by_key,
+                    "Read the keys one after the other, without a temporary file. If clients\n"
+                    "write meanwhile, the copy may lack or repeat elements that move, and it\n"
+                    "fails if the elements of a long list keep moving")
+          .excludes(data)
+          .excludes(snapshot);
   verb.add_option("--verify", flags->verify,
                   "Check the snapshot in this directory against the cluster file, its chain\n"
                   "file and the public keys. It needs no server and no secret key")
@@ -368,6 +460,7 @@ void add_backup(process::Verb app, int& exit_code) {
       .excludes(data)
       .excludes(snapshot)
       .excludes(out)
+      .excludes(key_by_key)
       .excludes(never_stale);
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }

@@ -10,6 +10,7 @@
 #include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
 #include "cli/commands.h"
+#include "cli/snapshot/restored_rules.h"
 #include "cli/snapshot/snapshot_files.h"
 #include "common/features.h"
 #include "process/exit_code.h"
@@ -28,7 +29,23 @@ constexpr std::size_t kRestoreStepBytes = 512 << 10;
 struct RestoreFlags {
   SiteClientOptions client;
   std::string snapshot;
+  std::string acl;
   bool cancel = false;
+};
+
+// What the command has found out about a snapshot before it sends anything.
+struct RestorePlan {
+  Bytes history;  // from needed_history()
+  RestoredRules access;
+  Rules version = Rules::oldest();
+
+  void note_page(PageKey key, BytesView content) {
+    access.note_page(key, content);
+    wire::ExecutionPage execution;
+    if (key == state::kExecutionPage && execution.ParseFromString(Bytes(content))) {
+      version = Rules(execution.rules());
+    }
+  }
 };
 
 Result<RestoreProgress> order_restore_step(SiteClient& client, const wire::RestoreStep& step) {
@@ -51,6 +68,13 @@ bool judges_emptiness(const RestoreProgress& progress) {
   return progress.is_empty() || !progress.obstacle().empty();
 }
 
+// Clusters tell their version only from Feature::kChosenRestoreRules on.
+Rules version_of_target(const RestoreProgress& progress) {
+  if (progress.cluster_version() != 0) return Rules(progress.cluster_version());
+  return Rules::first_with(judges_emptiness(progress) ? Feature::kRestoreIntoEmptyStore
+                                                      : Feature::kRestore);
+}
+
 Error own_snapshot_refused() {
   return bad_input(
       "--keys are those of the cluster that the snapshot was taken of, but it has no record of "
@@ -62,43 +86,36 @@ Error own_snapshot_refused() {
 // Sends the steps of one snapshot, from the first that the cluster lacks.
 class StepSender {
  public:
-  StepSender(SiteClient& client, Bytes id) : client_(client), id_(std::move(id)) {}
+  // `client` and `plan` outlive it.
+  StepSender(SiteClient& client, Bytes id, RestorePlan& plan)
+      : client_(client), id_(std::move(id)), plan_(plan) {}
 
-  // Asks how far the cluster is. Unless `history` is empty, the cluster must have recorded it.
-  Status begin(const Bytes& history, bool accountability) {
-    wire::RestoreStep question;
-    question.set_history(history);
-    if (Status asked = order(question); !asked) return asked;
-    if (progress_.history() != history) return own_snapshot_refused();
+  // Asks how far the cluster is. If the plan has a history, the cluster must have recorded it.
+  Status begin(bool accountability) {
+    if (Status asked = ask(); !asked) return asked;
+    if (progress_.history() != plan_.history) return own_snapshot_refused();
     const bool is_restored = is_done() && progress_.id() == id_ && !progress_.is_used();
     const bool is_new = !judges_emptiness(progress_) && !is_done() && !has_ended();
     if (!is_restored && !is_new && !progress_.is_empty()) return refusal();
-    is_of_older_version_ = !judges_emptiness(progress_);
+    if (is_restored) return {};
+    if (Status fits = check_version(); !fits) return fits;
     // A read would wait for a restore that is under way.
-    if (!is_of_older_version_ && !is_restored && progress_.phase() != RestoreProgress::UNDER_WAY) {
+    if (judges_emptiness(progress_) && progress_.phase() != RestoreProgress::UNDER_WAY) {
       Status allowed = OwnRule::ask_any_service(client_, accountability).check_writes_everything();
       if (!allowed) return allowed;
+    }
+    if (version_of_target(progress_).has(Feature::kPermissions)) {
+      if (Status settled = plan_.access.settle(progress_); !settled) return settled;
     }
     if (progress_.id() != id_) progress_.Clear();
     if (next() > 0 && !is_done()) process::remark("continuing an interrupted restore\n");
     return {};
   }
 
-  // A cluster of an older version may still have servers of an older release, which read a newer
-  // state differently or not at all.
-  Status check_version(Rules of_snapshot) const {
-    static_assert(Rules::first_with(Feature::kRestoreIntoEmptyStore).is(Rules::newest()),
-                  "Clusters must report their version to tell later ones apart.");
-    if (!is_of_older_version_ || !of_snapshot.has(Feature::kRestoreIntoEmptyStore)) return {};
-    return bad_input(fmt::format(
-        "the snapshot has cluster version {}, and this cluster an older one: run `steward rules "
-        "--raise` first",
-        of_snapshot.number()));
-  }
-
-  Status send(const std::deque<wire::RestoreStep>& steps) {
-    for (const wire::RestoreStep& step : steps) {
+  Status send(std::deque<wire::RestoreStep> steps) {
+    for (wire::RestoreStep& step : steps) {
       if (step.number() < next()) continue;
+      if (Status confirmed = confirm_if_last(step); !confirmed) return confirmed;
       if (Status sent = order(step); !sent) return sent;
       if (has_ended()) {
         return bad_input(fmt::format(
@@ -117,6 +134,8 @@ class StepSender {
 
   bool is_done() const { return progress_.phase() == RestoreProgress::DONE; }
 
+  const RestoreProgress& progress() const { return progress_; }
+
   void tell_settings() const {
     if (progress_.replaced_settings() == progress_.restored_settings()) return;
     process::remark(
@@ -128,6 +147,29 @@ class StepSender {
  private:
   std::uint64_t next() const { return progress_.next(); }
   bool has_ended() const { return progress_.phase() == RestoreProgress::USED; }
+
+  Status ask() {
+    wire::RestoreStep question;
+    question.set_history(plan_.history);
+    question.set_asks_for_rules(true);
+    return order(question);
+  }
+
+  // A cluster of an older version may still have servers of an older release, which read a newer
+  // state differently or not at all.
+  Status check_version() const {
+    if (version_of_target(progress_).includes(plan_.version)) return {};
+    return bad_input(fmt::format(
+        "the snapshot has cluster version {}, and this cluster an older one: run `steward rules "
+        "--raise` first",
+        plan_.version.number()));
+  }
+
+  Status confirm_if_last(wire::RestoreStep& step) {
+    if (!step.has_end()) return {};
+    if (Status asked = ask(); !asked) return asked;
+    return plan_.access.confirm(progress_, *step.mutable_end());
+  }
 
   Error refusal() const {
     const char* past = "has already executed updates";
@@ -157,8 +199,8 @@ class StepSender {
 
   SiteClient& client_;
   const Bytes id_;
+  RestorePlan& plan_;
   RestoreProgress progress_;
-  bool is_of_older_version_ = false;
 };
 
 Status check_accountability(const Snapshot& snapshot, const ClusterConfig& config) {
@@ -181,34 +223,28 @@ Result<Bytes> needed_history(const Snapshot& snapshot, const crypto::KeyDirector
   return snapshot.info->history + snapshot.certificate.digest.str();
 }
 
-Status send_snapshot(const Snapshot& snapshot, const Bytes& history, SiteClient& client) {
+Status send_snapshot(const Snapshot& snapshot, RestorePlan& plan, SiteClient& client) {
   const kv::HashKey hash_key = process::hash_key(snapshot.keys);
   state::RestoreSteps steps(snapshot.certificate.digest, Bytes(hash_key.begin(), hash_key.end()),
                             kRestoreStepBytes);
-  StepSender sender(client, steps.id());
-  if (Status begun = sender.begin(history, snapshot.accountability.enabled); !begun) {
-    return begun;
+  StepSender sender(client, steps.id(), plan);
+  if (Status begun = sender.begin(snapshot.accountability.enabled); !begun) return begun;
+  if (sender.is_done()) {
+    process::remark(
+        "an earlier run has finished this restore, so nothing changes now; `steward acl list` "
+        "shows the access rules in force\n");
+    sender.tell_settings();
+    return {};
   }
-  if (!sender.is_done()) {
-    Status fits;
-    state::SnapshotWalk::Visitor visitor = steps.visitor();
-    visitor.page = [&, next = visitor.page](PageKey key, BytesView content) {
-      wire::ExecutionPage execution;
-      if (key == state::kExecutionPage && execution.ParseFromString(Bytes(content))) {
-        fits = sender.check_version(Rules(execution.rules()));
-      }
-      next(key, content);
-    };
-    const auto send = [&] { return fits ? sender.send(steps.take()) : fits; };
-    if (Status sent = snapshot.read("restoring", visitor, send); !sent) return sent;
-    steps.finish();
-    if (Status sent = send(); !sent) return sent;
-  }
+  const auto send = [&] { return sender.send(steps.take()); };
+  if (Status sent = snapshot.read("restoring", steps.visitor(), send); !sent) return sent;
+  steps.finish();
+  if (Status sent = send(); !sent) return sent;
   if (!sender.is_done()) {
     return Error{ErrorCode::kUnknown, "the restore is not complete; run the same command again"};
   }
   sender.tell_settings();
-  return {};
+  return plan.access.report(sender.progress());
 }
 
 Result<std::unique_ptr<SiteClient>> open_restorer(connect::ClusterBackendOptions own,
@@ -247,7 +283,13 @@ Status restore(const RestoreFlags& flags) {
   if (!own) return own.error();
   const auto history = needed_history(*snapshot, *own->directory);
   if (!history) return history.error();
-  const auto size = snapshot->check_state();
+  RulesChoice choice{.is_own_snapshot = !history->empty()};
+  if (!flags.acl.empty()) {
+    choice.chosen = flags.acl == "snapshot" ? RulesOf::kSnapshot : RulesOf::kCluster;
+  }
+  RestorePlan plan{*history, RestoredRules(flags.client, choice)};
+  const auto size = snapshot->check_state(
+      {.page = [&plan](PageKey key, BytesView content) { plan.note_page(key, content); }});
   if (!size) return size.error();
   warn_if_stale(snapshot->may_be_stale);
   process::remark("restoring the state at sequence {} of cluster '{}', whose id is {}\n{}",
@@ -255,7 +297,7 @@ Status restore(const RestoreFlags& flags) {
                   snapshot->keys.cluster_id().hex(), describe_snapshot(*size, snapshot->info));
   const auto client = open_restorer(*std::move(own), flags.client.deadline);
   if (!client) return client.error();
-  if (Status sent = send_snapshot(*snapshot, *history, **client); !sent) return sent;
+  if (Status sent = send_snapshot(*snapshot, plan, **client); !sent) return sent;
   fmt::print("Cluster '{}' is restored from {}. You can start its gateways now.\n", config->name,
              flags.snapshot);
   return {};
@@ -274,8 +316,7 @@ void add_restore(process::Verb app, int& exit_code) {
       "  1. Stop the clients that write.\n"
       "  2. Run this command with the --cluster and --keys of the target.\n"
       "  3. Check `steward maxmemory` and `steward scripts`, which the snapshot replaces.\n"
-      "     The cluster keeps its rules (`steward acl`), or takes the snapshot's if it has\n"
-      "     none.\n"
+      "     Check the access rules that the command prints as kept and as dropped.\n"
       "It checks the snapshot first, and refuses a cluster that holds keys, or whose\n"
       "Accountability Graph records writes. Clients wait, and the data appears all at once\n"
       "at the end. If the command is interrupted, run it again, and it continues. To be\n"
@@ -283,6 +324,14 @@ void add_restore(process::Verb app, int& exit_code) {
       "own copy of the old cluster's files. A restore needs operators_needed=1.");
   const process::Option snapshot =
       verb.add_option("snapshot", flags->snapshot, "Directory of the snapshot").not_empty();
+  verb.add_option("--acl", flags->acl,
+                  "Whose access rules and users to keep; the others are dropped. Without it,\n"
+                  "a cluster whose rules were never edited takes the snapshot's. A cluster\n"
+                  "keeps its rules if the snapshot has none, or is its own and no limit has\n"
+                  "been removed since. Otherwise, if the rules differ, the command shows\n"
+                  "how, and restores nothing")
+      .one_of({"snapshot", "cluster"})
+      .needs(snapshot);
   verb.add_flag("--cancel", flags->cancel,
                 "Discard an unfinished restore, so that clients no longer wait for it")
       .excludes(snapshot);

@@ -2,17 +2,15 @@
 
 #include <fmt/ranges.h>
 
-#include <array>
 #include <chrono>
 #include <utility>
 
-#include "cli/client/own_rule.h"
+#include "cli/snapshot/held_state.h"
 #include "cli/snapshot/progress.h"
 #include "cli/snapshot/size_counter.h"
 #include "cli/snapshot/snapshot_files.h"
 #include "cli/snapshot/snapshot_servers.h"
 #include "crypto/key_files.h"
-#include "process/backend.h"
 #include "process/chain_file.h"
 #include "process/options.h"
 #include "process/output.h"
@@ -21,65 +19,6 @@
 
 namespace steward::cli {
 namespace {
-
-constexpr Duration kPatienceWithSigners = 5s;
-// How far ahead of the cluster each attempt asks for a state, in sequence numbers.
-constexpr std::array<Sequence, 6> kLeads = {0, 4, 16, 64, 256, 1024};
-
-Error uncertified(const ClusterConfig& config) {
-  return {ErrorCode::kUnavailable,
-          fmt::format("too few servers{} certify one state: see `steward status`, and try another "
-                      "--site. Servers of an older release make no snapshots, and no server makes "
-                      "one for a key whose rule does not let it read everything",
-                      needs_several_sites(config) ? " or sites" : "")};
-}
-
-// An empty restore step changes nothing, and tells where the order stands.
-Status order_nothing(SiteClient& client) {
-  const auto ordered = client.restore({});
-  return ordered ? Status() : ordered.error();
-}
-
-// Servers ignore the requests of a key that may not read everything. `progress` is the answer to an
-// empty restore step. During a restore a read would wait, and the snapshot is refused anyway.
-Status check_may_take_snapshot(SiteClient& client, const ClusterConfig& config,
-                               const Bytes& progress) {
-  wire::RestoreProgress restore;
-  if (restore.ParseFromString(progress) && restore.phase() == wire::RestoreProgress::UNDER_WAY) {
-    return {};
-  }
-  return OwnRule::ask_any_service(client, config.accountability.enabled).check_reads_everything();
-}
-
-// The client has just had an update ordered. The servers must hear of a position before they pass
-// it, and the client's updates then take the cluster there even if all others fall silent.
-Result<SnapshotCertificate> certify_recent(const ClusterConfig& config, SiteClient& client,
-                                           SnapshotServers& servers, const bool& has_epoch_ended) {
-  const Sequence first = client.seen();
-  for (const Sequence lead : kLeads) {
-    if (has_epoch_ended) break;
-    const Sequence target = client.seen() + lead;
-    servers.hold(target);
-    while (client.seen() < target) {
-      if (Status ordered = order_nothing(client); !ordered) return ordered.error();
-      (void)servers.certificate(Duration(0));
-    }
-    const auto certificate = servers.certificate(kPatienceWithSigners);
-    if (certificate && certificate->sequence >= first) return *certificate;
-    if (Status ordered = order_nothing(client); !ordered) return ordered.error();
-  }
-  return uncertified(config);
-}
-
-Result<SnapshotCertificate> certify_present(const ClusterConfig& config, SnapshotServers& servers) {
-  servers.hold(0);
-  const auto certificate = servers.newest_certificate(kPatienceWithSigners);
-  if (!certificate) return uncertified(config);
-  if (certificate->sequence > 0) return *certificate;
-  return Error{ErrorCode::kUnavailable,
-               "the cluster cannot order updates, and the servers that answer have executed "
-               "nothing: try another --site"};
-}
 
 // Returns what the cluster has recorded, which may be nothing.
 Bytes order_note(SiteClient& client, const Bytes& history) {
@@ -146,16 +85,11 @@ class SnapshotCopy {
       : options_(options), never_stale_(never_stale), own_(std::move(own)), writer_(writer) {}
 
   Status run(const std::string& directory) {
-    const std::string site = own_.config().sites[options_.site].name;
+    SiteId site = options_.site;
     while (true) {
-      Status copied = attempt(epochs::find_site(own_.config(), site).value_or(0));
+      Status copied = attempt(site);
       if (copied) return finish(directory);
-      const std::uint32_t before = own_.chain.current().number;
-      (void)own_.files.extend(own_.chain);  // All members that it knows may have retired.
-      process::follow_cluster(own_);
-      if (own_.chain.current().number == before) return copied;
-      process::remark("the configuration has changed; going on with the state of epoch {}\n",
-                      own_.chain.current().number);
+      if (!follow_to_next_epoch(own_, site)) return copied;
       Status begun = writer_.begin_again(manifest_.certificate.digest, earlier_);
       if (!begun) return begun;
     }
@@ -163,30 +97,19 @@ class SnapshotCopy {
 
  private:
   Status attempt(SiteId site) {
-    bool has_epoch_ended = false;
-    connect::ClusterBackendOptions backend = process::backend_of(own_, site);
-    const ClusterConfig& config = backend.config;
-    backend.deadline = options_.deadline;
-    backend.needs_several_sites = needs_several_sites(config);
-    backend.on_new_epoch = [&has_epoch_ended](const epochs::Chain&) { has_epoch_ended = true; };
-    const auto client = SiteClient::open(backend);
-    if (!client) return client.error();
-    const Result<Bytes> ordered = (*client)->restore({});
-    if (!ordered && never_stale_) return ordered.error();
-    Status allowed = ordered ? check_may_take_snapshot(**client, config, *ordered) : Status();
-    if (!allowed) return allowed;
-    const auto servers = SnapshotServers::open(own_, site);
-    if (!servers) return servers.error();
-    const auto certificate = ordered ? certify_recent(config, **client, **servers, has_epoch_ended)
-                                     : certify_present(config, **servers);
-    if (!certificate) return certificate.error();
-    manifest_ = {backend.directory->cluster_id(), *certificate, {}, {}, !ordered};
-    process::remark("copying the state at sequence {}\n", certificate->sequence);
+    using enum HeldState::Age;
+    const auto opened = HeldState::open(
+        own_, {site, options_.deadline, never_stale_ ? kRecent : kRecentIfPossible});
+    if (!opened) return opened.error();
+    HeldState& held = **opened;
+    const SnapshotCertificate& certificate = held.certificate();
+    manifest_ = {own_.keys().cluster_id(), certificate, {}, {}, !held.is_recent()};
+    process::remark("copying the state at sequence {}\n", certificate.sequence);
     info_.taken_at = operators_time();
-    info_.history = ordered ? note_history(**client, certificate->digest) : Bytes();
+    info_.history = held.is_recent() ? note_history(held.client(), certificate.digest) : Bytes();
     const epochs::Epoch& first = *own_.chain.epochs().front();
-    SizeCounter counter(config.accountability, *first.keys);
-    Status copied = download(*certificate, **servers, earlier_, writer_, counter);
+    SizeCounter counter(own_.config().accountability, *first.keys);
+    Status copied = download(certificate, held.servers(), earlier_, writer_, counter);
     info_.size = counter.size();
     return copied;
   }

@@ -11,6 +11,7 @@
 #include "cli/snapshot/progress.h"
 #include "cli/snapshot/size_counter.h"
 #include "common/features.h"
+#include "common/newer_format.h"
 #include "crypto/key_file_io.h"
 #include "process/chain_file.h"
 #include "process/cluster_keys.h"
@@ -50,6 +51,11 @@ Result<SnapshotManifest> read_manifest(const std::string& directory) {
   const auto text = crypto::read_public_file(directory + kManifestFile);
   if (!text) return unreadable_file(directory, text.error());
   if (auto manifest = parse_manifest(text->view())) return *manifest;
+  if (const std::size_t name = text->view().find("steward-snapshot-"); name != BytesView::npos) {
+    const Status known = check_format_is_not_newer("the snapshot in " + directory,
+                                                   text->view().substr(name), kSnapshotFormat);
+    if (!known) return known.error();
+  }
   return damaged_snapshot(directory,
                           fmt::format("manifest.json is not in the format {}", kSnapshotFormat));
 }
@@ -203,9 +209,9 @@ Result<Snapshot> Snapshot::open(const std::string& directory) {
   return snapshot;
 }
 
-Result<SnapshotSize> Snapshot::check_state() const {
+Result<SnapshotSize> Snapshot::check_state(const state::SnapshotWalk::Visitor& visitor) const {
   SizeCounter counter(accountability, keys);
-  if (Status whole = read("checking", counter.before({})); !whole) return whole.error();
+  if (Status whole = read("checking", counter.before(visitor)); !whole) return whole.error();
   if (!info || info->size == counter.size()) return counter.size();
   return damaged_snapshot(directory, "the size in info.json is not that of the state");
 }

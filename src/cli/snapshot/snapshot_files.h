@@ -60,7 +60,7 @@ struct Snapshot {
   // the snapshot's. Returns the epoch in which it was signed.
   Result<epochs::EpochPtr> check_against(const epochs::Chain& known) const;
   // Reads and checks the state, and compares its size with `info`.
-  Result<SnapshotSize> check_state() const;
+  Result<SnapshotSize> check_state(const state::SnapshotWalk::Visitor& visitor = {}) const;
   // Reads and checks the state, and shows its progress. `after_piece` may end that with an error.
   Status read(const std::string& activity, state::SnapshotWalk::Visitor visitor = {},
               const std::function<Status()>& after_piece = {}) const;

@@ -16,10 +16,10 @@ auto deadline_after(Duration timeout) { return connect::ServerPoll::Clock::now()
 }  // namespace
 
 Result<std::unique_ptr<SnapshotServers>> SnapshotServers::open(const process::OwnClient& own,
-                                                               SiteId site) {
-  std::unique_ptr<SnapshotServers> servers(new SnapshotServers(own, site));
+                                                               SiteId site, bool trusts_site) {
+  std::unique_ptr<SnapshotServers> servers(new SnapshotServers(own, site, trusts_site));
   for (const epochs::Member& member : own.chain.current().members()) {
-    if (member.id.site != site && !needs_several_sites(own.config())) continue;
+    if (member.id.site != site && (trusts_site || !needs_several_sites(own.config()))) continue;
     if (member.id.server < own.config().sites[member.id.site].first_holder()) continue;
     servers->members_.push_back(member);
     servers->sources_[member.id].member = member;
@@ -84,7 +84,10 @@ void SnapshotServers::take_signature(ServerId from, const wire::SnapshotReply& r
 std::optional<SnapshotCertificate> SnapshotServers::best_certificate() const {
   std::optional<SnapshotCertificate> newest;
   for (const auto& [state, certificate] : signed_) {
-    if (has_enough_signers(epoch_->config, certificate)) newest = certificate;
+    const bool is_enough = trusts_site_ ? certificate.signatures.size() >=
+                                              epoch_->config.sites[site_].holders().one_correct()
+                                        : has_enough_signers(epoch_->config, certificate);
+    if (is_enough) newest = certificate;
   }
   return newest;
 }

@@ -18,8 +18,9 @@ namespace steward::cli {
 class SnapshotServers {
  public:
   // It connects to the servers of `site`, and to all others if one site's certificate is not
-  // enough.
-  static Result<std::unique_ptr<SnapshotServers>> open(const process::OwnClient& own, SiteId site);
+  // enough. With `trusts_site` it is enough even where whole sites may lie.
+  static Result<std::unique_ptr<SnapshotServers>> open(const process::OwnClient& own, SiteId site,
+                                                       bool trusts_site);
 
   // Asks them to hold the state at this sequence number, or their present one if that is later.
   void hold(Sequence sequence);
@@ -37,9 +38,10 @@ class SnapshotServers {
     std::uint32_t failures = 0;  // in a row
   };
 
-  SnapshotServers(const process::OwnClient& own, SiteId site)
+  SnapshotServers(const process::OwnClient& own, SiteId site, bool trusts_site)
       : epoch_(own.chain.epochs().back()),
         site_(site),
+        trusts_site_(trusts_site),
         poll_(*own.signer, {.max_answer_bytes = limits::kMaxFrameBytes}) {}
 
   void send(const std::vector<epochs::Member>& members, Sequence sequence,
@@ -50,6 +52,7 @@ class SnapshotServers {
 
   const epochs::EpochPtr epoch_;
   const SiteId site_;
+  const bool trusts_site_;
   connect::ServerPoll poll_;
   std::vector<epochs::Member> members_;
   std::map<ServerId, Source> sources_;

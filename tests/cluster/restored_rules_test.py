@@ -1,0 +1,82 @@
+"""A restore grants nothing that the snapshot or the target forbids, unless the operator chooses."""
+
+import unittest
+
+from cluster_case import ReplyError, wait_for
+from snapshot_test import LARGE, SnapshotCase
+
+REFUSED = 3  # the exit code
+VERSION_8 = ("--rules=8",)
+
+
+class RestoredRules(SnapshotCase):
+    def confined_cluster(self, keygen=()):
+        cluster = self.cluster("paxos", "single", 1, keygen=keygen)
+        self.steward(cluster, "acl", "set", f"--key=gateway-{cluster.sites[0]}", "~*:*", "+@all")
+        return cluster
+
+    def snapshot_of_locked_cluster(self, keygen=(), more=()):
+        cluster = self.confined_cluster(keygen)
+        with self.redis(cluster) as redis:
+            for key, value in ("shop:card", "private"), *more:
+                redis.command("SET", key, value)
+        self.steward(cluster, "acl", "set", "--user=ann", "on", ">sesame", "~shop:*", "+@all")
+        self.steward(cluster, "acl", "set", "--user=default", "off")
+        self.steward(cluster, "backup", "--snapshot", self.snapshot)
+        return cluster
+
+    def restore(self, cluster, *more, code=0):
+        said = self.steward(cluster, "restore", self.snapshot, *more, code=code)
+        self.assertNotIn("argon2", said)
+        return said
+
+    def card(self, cluster, *before):
+        with self.redis(cluster) as redis:
+            return redis.pipeline([*before, ("GET", "shop:card")])[-1]
+
+    def assert_locked(self, cluster):
+        self.assertIsInstance(self.card(cluster), ReplyError)
+        wait_for("ann reads", lambda: self.card(cluster, ("AUTH", "ann", "sesame")) == b"private")
+
+    def test_a_target_whose_gateway_was_confined_first(self):
+        self.snapshot_of_locked_cluster().stop()
+        new = self.confined_cluster()
+        self.assertRegex(self.restore(new, code=REFUSED), "(?s)user default off.*--acl snapshot")
+        self.assertIsNone(self.card(new))
+        self.assertRegex(self.restore(new, "--acl=cluster"),
+                         "(?s)kept, from the cluster:\n  key gateway.*dropped.*user ann on")
+        self.assertEqual(self.card(new), b"private")
+        self.assertIsNone(self.card(new, ("DEL", "shop:card")))
+        self.assertRegex(self.restore(new, "--acl=snapshot"), "(?s)kept.*user ann on.*dropped")
+        self.assert_locked(new)
+
+    def test_its_own_snapshot_undoes_no_revocation(self):
+        cluster = self.snapshot_of_locked_cluster()
+        self.assert_locked(cluster)
+        self.assertIsNone(self.card(cluster, ("AUTH", "ann", "sesame"), ("DEL", "shop:card")))
+        self.steward(cluster, "acl", "delete", "--user=ann")
+        self.assertIn("dropped, from the snapshot:\n  user ann", self.restore(cluster))
+        self.assertNotIn("user ann", self.steward(cluster, "acl", "list"))
+        older = self.cluster("paxos", "single", 1, keygen=VERSION_8)
+        self.assertIn("this cluster an older one", self.restore(older, code=REFUSED))
+
+    def test_version_8_and_a_raise_during_the_restore(self):
+        self.snapshot_of_locked_cluster(VERSION_8, LARGE.items()).stop()
+        unedited = self.cluster("paxos", "single", 1, keygen=VERSION_8)
+        self.assertIn("rules --raise", self.restore(unedited, "--acl=cluster", code=REFUSED))
+        self.interrupt_restore(unedited)
+        self.assertRegex(self.restore(unedited), "(?s)continuing.*kept, from the snapshot")
+        self.assert_locked(unedited)
+        unedited.stop()
+
+        new = self.confined_cluster(VERSION_8)
+        self.interrupt_restore(new, "--acl=cluster")
+        self.assertRegex(self.restore(new, code=REFUSED), "--acl snapshot.*--cancel")
+        self.assertIn("rules --raise", self.restore(new, "--acl=snapshot", code=REFUSED))
+        self.steward(new, "rules", "--raise")
+        self.assertIn("continuing", self.restore(new, "--acl=snapshot"))
+        self.assert_locked(new)
+
+
+if __name__ == "__main__":
+    unittest.main()
