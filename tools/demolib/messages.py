@@ -21,6 +21,9 @@ from demolib.resp import Redis
 HEAD = ["Figure", "Steward", "redis-server"]
 SUBSCRIBERS = 5000
 PIPELINE = 50
+IDLE_CONNECTIONS = 300
+IDLE_TOPICS = 100  # of each idle connection
+BURST = 1000
 TEXT = b"m" * 100
 PAUSE_S = 0.005  # between writes, so that each finds the store at rest
 
@@ -136,6 +139,36 @@ def crowd(port: int, pid: int, channels: int, seconds: float) -> Figures:
             yield f"{load}: memory", f"{peers.resident_kib(pid) / 1024:.0f} MiB"
 
 
+def beside_idle(port: int, verb: bytes, topics: list[bytes], seconds: float) -> str:
+    """The rate of one busy channel, while other connections subscribe to these silent topics."""
+    confirmations = b"".join(b"*3\r\n" + bulks(verb, topic) + b":%d\r\n" % count
+                             for count, topic in enumerate(topics, 1))
+    with ExitStack() as stack:
+        clients = Clients(stack, port)
+        idle = [clients.connect() for _ in range(IDLE_CONNECTIONS if topics else 0)]
+        for client in idle:
+            clients.send(client, b" ".join([verb, *topics]) + b"\r\n")
+        clients.receive(dict.fromkeys(idle, confirmations))
+        publisher, reader, channel = clients.connect(), clients.connect(), b"the-busy-channel"
+        clients.subscribe({reader: channel})
+        begun, messages = time.monotonic(), 0
+        for _ in rounds(seconds):
+            clients.send(publisher, b"PUBLISH %s %s\r\n" % (channel, TEXT) * BURST)
+            clients.receive({publisher: b":1\r\n" * BURST, reader: message(channel, TEXT) * BURST})
+            messages += BURST
+        return f"{messages / (time.monotonic() - begun):,.0f}"
+
+
+def idle_figures(store: peers.Store, seconds: float) -> Figures:
+    silent = [b"silent:%d" % number for number in range(IDLE_TOPICS)]
+    beside = f"beside {IDLE_CONNECTIONS * IDLE_TOPICS:,} idle subscriptions to"
+    for title, verb, topics in (("alone", b"subscribe", []),
+                                (f"{beside} channels", b"subscribe", silent),
+                                (f"{beside} patterns", b"psubscribe", [b"*:" + one for one in silent])):
+        yield f"One subscriber {title}: messages/s", beside_idle(store.port, verb, topics, seconds)
+        wait_until_gone(store)
+
+
 def figures(store: peers.Store, pid: int, seconds: float) -> Figures:
     print(f"bench: {store.name}", file=sys.stderr)
     yield from delays(store.port, 2 * seconds)
@@ -143,6 +176,7 @@ def figures(store: peers.Store, pid: int, seconds: float) -> Figures:
     for channels in (SUBSCRIBERS, 1):
         yield from crowd(store.port, pid, channels, seconds)
         wait_until_gone(store)
+    yield from idle_figures(store, seconds)
 
 
 def wait_until_gone(store: peers.Store) -> None:
