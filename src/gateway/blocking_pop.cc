@@ -12,49 +12,92 @@ namespace {
 // A much longer timeout would overflow the clock.
 constexpr std::uint64_t kCenturyMs = std::chrono::years(100) / 1ms;
 constexpr std::size_t kBytesPerHeldArgument = 96;  // with its place in a queue
+// No common library gives up on a blocking pop sooner than this.
+constexpr Duration kPromptPop = 1s;
 
 }  // namespace
 
-void BlockingPop::begin_attempt(const kv::CommandSpec& spec, const kv::Command& command) {
-  if (state_ == State::kNone) {
-    const auto timeout = kv::timeout_of(spec, command);
-    if (!timeout.ok()) return;
-    const std::chrono::milliseconds limit(std::min(*timeout, kCenturyMs));
-    if (limit > 0ms) deadline_ = Clock::now() + limit;
-    if (shared_.fan_out) id_ = shared_.fan_out->waiters().next_id();
-  }
-  state_ = State::kTrying;
+kv::Command BlockingPop::begin_step(const kv::CommandSpec& spec, kv::Command command,
+                                    bool is_alone) {
+  if (state_ == State::kNone && !begin(spec, command)) return command;
+  const bool expects_elements = std::exchange(is_busy_, false) || state_ == State::kFound;
+  auto read = is_alone && !expects_elements ? make_read() : std::nullopt;
+  state_ = read ? State::kReading : State::kPopping;
+  return read ? *std::move(read) : std::move(command);
 }
 
-bool BlockingPop::falls_asleep(const kv::Command& command, const kv::Value& reply) {
-  const bool is_empty = reply.has_null() || reply.has_null_array();
-  if (state_ != State::kTrying || !is_empty) return false;
-  state_ = State::kAsleep;
-  if (session_.is_blocked) {
-    shared_.fan_out->waiters().note_empty(id_);
-  } else if (shared_.fan_out && !is_overdue()) {
-    join_waiters(command);
-  }
-  return true;
-}
-
-void BlockingPop::join_waiters(const kv::Command& command) {
-  const kv::CommandSpec& spec = *kv::find_command(command.args(0));
-  KeyWaiters::Wait wait{{}, spec.type, session_.login, session_.wake};
-  if (spec.moves()) {
-    wait.keys.insert(command.args(1));
-  } else {
-    kv::for_each_key(spec, command, [&wait](const Bytes& key) { wait.keys.insert(key); });
-  }
-  shared_.fan_out->waiters().add(id_, std::move(wait));
-  session_.is_blocked = true;
+bool BlockingPop::begin(const kv::CommandSpec& spec, const kv::Command& command) {
+  const auto timeout = kv::timeout_of(spec, command);
+  if (!timeout.ok()) return false;
+  const std::chrono::milliseconds limit(std::min(*timeout, kCenturyMs));
+  begun_at_ = Clock::now();
+  if (limit > 0ms) deadline_ = begun_at_ + limit;
+  if (shared_.fan_out) id_ = shared_.fan_out->waiters().next_id();
+  spec_ = &spec;
   command_ = command;
   for (const Bytes& argument : command.args()) {
     held_bytes_ += argument.size() + kBytesPerHeldArgument;
   }
+  return true;
+}
+
+// A command that may be invalid or forbidden is left to the servers, which report that at once.
+std::optional<kv::Command> BlockingPop::make_read() const {
+  const Permissions& rules = shared_.permissions;
+  if (!kv::has_valid_options(*spec_, command_) || !rules.is_current ||
+      rules.permit(session_.login).check(*spec_, command_)) {
+    return std::nullopt;
+  }
+  kv::Command read;
+  read.add_args("exists");
+  for (const Bytes& key : kv::sources_of(*spec_, command_)) read.add_args(key);
+  if (rules.table.permit_of_key("").check(*kv::find_command("exists"), read)) return std::nullopt;
+  return read;
+}
+
+void BlockingPop::adjust(kv::Request& request) const {
+  if (!is_reading()) return;
+  request.set_login(kv::key_only_login());  // The user may have the right to pop only.
+  // A key that has expired only by this gateway's clock can be extended, and no message says so.
+  request.set_heeds_own_time(false);
+}
+
+std::optional<OrderedPop> BlockingPop::ordered_pop() const {
+  if (state_ != State::kPopping || spec_->moves()) return std::nullopt;
+  return OrderedPop{spec_->type, kv::takes_upper_end(*spec_, command_)};
+}
+
+bool BlockingPop::falls_asleep(const kv::Value& reply) {
+  if (state_ == State::kNone) return false;
+  if (is_reading() && (reply.has_error() || reply.integer() > 0)) {
+    state_ = State::kFound;
+    return true;
+  }
+  if (!is_reading() && !reply.has_null() && !reply.has_null_array()) {
+    is_busy_ = !session_.is_blocked && !reply.has_error();
+    return false;
+  }
+  state_ = State::kAsleep;
+  if (session_.is_blocked) {
+    shared_.fan_out->waiters().note_empty(id_);
+  } else if (shared_.fan_out && !is_overdue()) {
+    join_waiters();
+  }
+  return true;
+}
+
+void BlockingPop::join_waiters() {
+  shared_.fan_out->waiters().add(
+      id_, {kv::sources_of(*spec_, command_), spec_->type, session_.login, session_.wake});
+  session_.is_blocked = true;
+}
+
+bool BlockingPop::has_waited() const {
+  return session_.is_blocked || (state_ != State::kNone && Clock::now() - begun_at_ >= kPromptPop);
 }
 
 std::optional<kv::Value> BlockingPop::give_up() {
+  if (state_ == State::kFound) return std::nullopt;
   kv::Value reply;
   if (!session_.is_blocked || is_overdue()) {
     reply.mutable_null_array();  // BLMOVE too, although it has a plain null in a transaction.
@@ -68,7 +111,8 @@ std::optional<kv::Value> BlockingPop::give_up() {
 }
 
 std::optional<kv::Command> BlockingPop::next_attempt() {
-  return shared_.fan_out->waiters().take_turn(id_) ? command_ : std::nullopt;
+  if (state_ == State::kFound || shared_.fan_out->waiters().take_turn(id_)) return command_;
+  return std::nullopt;
 }
 
 void BlockingPop::stand_aside() {
@@ -76,10 +120,11 @@ void BlockingPop::stand_aside() {
 }
 
 void BlockingPop::finish() {
+  if (state_ == State::kNone) return;
   if (std::exchange(session_.is_blocked, false)) shared_.fan_out->waiters().remove(id_);
   state_ = State::kNone;
   deadline_.reset();
-  command_.reset();
+  command_ = kv::Command();
   held_bytes_ = 0;
 }
 

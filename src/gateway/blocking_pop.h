@@ -1,6 +1,7 @@
-// The blocking pop of one connection, from its first attempt to its reply. Each attempt is the last
-// command of a round. Between attempts the pop is asleep, and only then can it time out or be
-// cancelled. Not thread-safe. Both references outlive it.
+// The blocking pop of one connection, from its first attempt to its reply. An attempt reads whether
+// a key exists, and has the pop ordered only if one does. Each of these steps is the last command
+// of a round. Between them the pop is asleep, and only then can it time out or be cancelled.
+// Not thread-safe. Both references outlive it.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "gateway/popped_elements.h"
 #include "gateway/session.h"
 #include "service/kv/command_spec.h"
 
@@ -21,17 +23,27 @@ class BlockingPop {
   BlockingPop(const BlockingPop&) = delete;
   BlockingPop& operator=(const BlockingPop&) = delete;
 
-  // `spec` blocks. If the timeout is invalid it does nothing, and the servers report the error.
-  void begin_attempt(const kv::CommandSpec& spec, const kv::Command& command);
-  // Takes the last command of a round and its reply. If it returns true, the reply is withheld.
-  bool falls_asleep(const kv::Command& command, const kv::Value& reply);
-  // Any other outcome of an attempt ends the pop, so one that may have succeeded is never repeated.
+  // Returns the command to send, which is either the given one or a read. `spec` blocks. If the
+  // timeout is invalid, nothing begins, and the servers report the error.
+  kv::Command begin_step(const kv::CommandSpec& spec, kv::Command command, bool is_alone);
+  bool is_reading() const { return state_ == State::kReading; }
+  // Whether that read has to be ordered.
+  bool needs_latest_state() const { return shared_.linearizable_reads && !session_.is_blocked; }
+  // Call it just before the round's request leaves.
+  void adjust(kv::Request& request) const;
+  // It is nullopt unless the round can take elements that would have to be returned.
+  std::optional<OrderedPop> ordered_pop() const;
+  // Takes the last reply of a round. If it returns true, the reply is withheld.
+  bool falls_asleep(const kv::Value& reply);
+  // Any other outcome of a step ends the pop, so one that may have succeeded is never repeated.
   void end_round() {
-    if (state_ == State::kTrying) finish();
+    if (!is_asleep()) finish();
   }
   void finish();
 
-  bool is_asleep() const { return state_ == State::kAsleep; }
+  bool is_asleep() const { return state_ == State::kAsleep || state_ == State::kFound; }
+  // Whether it has waited for an element, or for so long that its client may have given up.
+  bool has_waited() const;
   // Ask these two, in this order, in each turn while it is asleep. The first ends the pop and
   // returns its reply if it cannot wait any longer. The second returns the command to try again.
   std::optional<kv::Value> give_up();
@@ -46,17 +58,22 @@ class BlockingPop {
   std::size_t held_bytes() const { return held_bytes_; }
 
  private:
-  enum class State : std::uint8_t { kNone, kTrying, kAsleep };
+  enum class State : std::uint8_t { kNone, kReading, kFound, kPopping, kAsleep };
 
   bool is_overdue() const { return deadline_ && Clock::now() >= *deadline_; }
-  void join_waiters(const kv::Command& command);
+  bool begin(const kv::CommandSpec& spec, const kv::Command& command);
+  std::optional<kv::Command> make_read() const;
+  void join_waiters();
 
   Shared& shared_;
   Session& session_;
   State state_ = State::kNone;
   std::uint64_t id_ = 0;  // among the KeyWaiters
+  Clock::time_point begun_at_;
   std::optional<Clock::time_point> deadline_;
-  std::optional<kv::Command> command_;  // while the session is blocked
+  const kv::CommandSpec* spec_ = nullptr;
+  kv::Command command_;
+  bool is_busy_ = false;  // The last pop did not have to wait, so the next one skips the read.
   std::size_t held_bytes_ = 0;
   std::string refusal_;
 };

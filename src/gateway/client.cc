@@ -22,10 +22,14 @@ constexpr std::size_t kProgressBytes = 32 << 10;
 // After so long a client gives way, if there is no place for a new one.
 constexpr std::chrono::seconds kSilentFromTheStart(1);
 constexpr std::chrono::seconds kSilentAfterUse(60);
-// A subscriber that was dropped has so long to read the reason.
+// A subscriber that was dropped has so long to read its last messages.
 constexpr std::chrono::seconds kLongestFarewell(60);
+constexpr Duration kAdmissionInterval = 250ms;
 
 Error stops() { return {ErrorCode::kUnavailable, "the gateway is stopping: nothing was done"}; }
+Error silence() {
+  return {ErrorCode::kUnavailable, "the cluster does not answer: nothing was done"};
+}
 
 }  // namespace
 
@@ -58,19 +62,27 @@ void Common::settle() {
 }
 
 void Common::send(std::uint64_t number, Connection::Request request) {
-  auto done = [weak = weak_from_this(), number](Result<connect::Answer> answer) {
+  const auto on_answer = [weak = weak_from_this(), number](
+                             Result<connect::Answer> answer,
+                             std::optional<PoppedElements> popped = {}) {
     const auto self = weak.lock();
-    if (self && !self->closed) self->answered(number, std::move(answer));
+    if (self && !self->closed) self->answered(number, std::move(answer), std::move(popped));
   };
+  auto done = request.pop ? pops->add(*request.pop, now(), on_answer)
+                          : connect::Backend::Callback(on_answer);
   const Scheduler::Weight weight = scheduler.weight(number);
+  const Packer::Kind kind{.update = request.update,
+                          .heavy = weight == Scheduler::Weight::kHeavy,
+                          .reads_values = request.load.values > 0,
+                          .has_deadline = !request.pop};
   if (weight == Scheduler::Weight::kBulky) {
-    return packer->send_alone(request.update, std::move(request.payload), std::move(done));
+    return packer->send_alone(kind, std::move(request.payload), std::move(done));
   }
-  packer->add({request.update, weight == Scheduler::Weight::kHeavy, request.load.values > 0},
-              std::move(request.payload), std::move(done));
+  packer->add(kind, std::move(request.payload), std::move(done));
 }
 
-void Common::answered(std::uint64_t number, Result<connect::Answer> answer) {
+void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
+                      std::optional<PoppedElements> popped) {
   const auto tell = [this](std::uint64_t whom, const Result<Bytes>& result) {
     if (const auto found = clients.find(whom); found != clients.end()) {
       found->second->answered(result);
@@ -79,11 +91,14 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer) {
   if (answer.ok()) {
     seen = std::max(seen, answer->sequence);
     scheduler.answered(number, answer->result.size(), now());
-    tell(number, std::move(answer->result));
+    if (const auto found = clients.find(number); found != clients.end()) {
+      found->second->answered(std::move(answer->result), std::move(popped));
+    } else if (popped) {
+      pops->returns().add(*std::move(popped));
+    }
   } else {
-    const Error silence{ErrorCode::kUnavailable, "the cluster does not answer: nothing was done"};
     for (const std::uint64_t waiter : scheduler.failed(number, now())) {
-      tell(waiter, answer.error().code == ErrorCode::kPermission ? answer.error() : silence);
+      tell(waiter, answer.error().code == ErrorCode::kPermission ? answer.error() : silence());
     }
     tell(number, answer.error());
   }
@@ -117,6 +132,8 @@ void Client::close() {
 void Client::end() {
   const auto self = shared_from_this();
   close();
+  if (auto popped = std::exchange(popped_, std::nullopt))
+    common_.pops->returns().add(*std::move(popped));
   common_.strangers.erase(number_);
   common_.in_handshake.erase(number_);
   common_.buffers.forget(number_);
@@ -126,12 +143,6 @@ void Client::end() {
 
 void Client::evict(const std::string& reason) {
   common_.shared.evicted.add("closed the connection of " + address_ + ": " + reason);
-  // Anywhere else it would be taken for the reply to a command that may have been executed.
-  if (phase_ == Phase::kServing && (wait_ == Wait::kInput || wait_ == Wait::kRoom)) {
-    ErrorOf ignored;
-    const std::string text = "-ERR connection closed: " + reason + "\r\n";
-    stream_.write_some(asio::buffer(text), ignored);
-  }
   end();
 }
 
@@ -277,9 +288,39 @@ void Client::wait_held() {
   wait_ = Wait::kWake;
 }
 
-// An element that was popped for a client that has gone would be lost.
+// A client that has only shut down its sending side, as netcat does, looks like one that has gone.
+// It still gets an element that is there at once.
 bool Client::has_left_pop() {
-  return connection_->session().is_blocked && (finished_ || stream_.has_hung_up());
+  return connection_->pop().has_waited() && (finished_ || stream_.has_hung_up());
+}
+
+// After all earlier replies have arrived, it writes the first byte of the output, which is of no
+// use alone. A closed socket answers with a reset, after which the rest cannot be written.
+void Client::probe_reader() {
+  if (sent_ == 0 && stream_.delivered()) {
+    outgoing_.swap(connection_->output());
+    ErrorOf error;
+    sent_ = stream_.write_some(asio::buffer(outgoing_, 1), error);
+    if (error) return end();
+  }
+  if (sent_ > 0 && stream_.delivered()) return take_turn(kShortTurn);
+  if (std::exchange(wait_, Wait::kOutput) != Wait::kOutput) {
+    undelivered_ = stream_.undelivered();
+    waits_since_ = common_.now();
+    note_holding();
+  }
+  // No event tells that bytes have arrived.
+  after(std::clamp<Duration>(common_.now() - waits_since_, 10ms, 1s), &Client::probe_reader);
+}
+
+void Client::after(Duration pause, void (Client::*step)()) {
+  deadline_.emplace(common_.context, pause);
+  deadline_->async_wait([weak = weak_from_this(), step](const ErrorOf& error) {
+    const auto self = weak.lock();
+    if (error || !self || !self->connection_) return;
+    std::invoke(step, *self);
+    self->common_.settle();
+  });
 }
 
 void Client::resume() {
@@ -299,12 +340,16 @@ void Client::wake() {
 }
 
 void Client::tick(Duration now) {
+  if (pops_since_ && has_left_pop()) return end();
+  if (pops_since_ && is_paused_ && now - *pops_since_ >= common_.shared.request_deadline) {
+    return answered(silence());
+  }
   if (wait_ == Wait::kWake) return resume();
   if (connection_->session().is_blocked && !watches_input_) wake();
-  if (wait_ == Wait::kOutput && connection_->subscriber().has_ended() &&
-      now - waits_since_ >= kLongestFarewell) {
-    end();
-  }
+  if (!connection_->subscriber().has_ended()) return;
+  // In a site that is cut off, a request would keep the connection open until its deadline.
+  if (wait_ == Wait::kAnswer && !common_.stopping) return end();
+  if (wait_ == Wait::kOutput && now - waits_since_ >= kLongestFarewell) end();
 }
 
 // It ends with the client waiting for exactly one thing, or ended.
@@ -369,6 +414,7 @@ void Client::work(Budget& budget) {
   auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
   if (request && !common_.stopping) {
     wait_ = Wait::kAnswer;
+    if (request->pop) pops_since_ = common_.now();
     request_ = std::move(request);
     return schedule_request();
   }
@@ -389,18 +435,16 @@ void Client::work(Budget& budget) {
 
 // A request takes no room in the scheduler while it pauses.
 void Client::schedule_request() {
-  const Duration pause = std::exchange(request_->pause, 0ms);
-  if (pause == 0ms) {
-    return common_.scheduler.add(number_, request_->update, request_->load, common_.now());
-  }
-  deadline_.emplace(common_.context, pause);
-  deadline_->async_wait([weak = weak_from_this()](const ErrorOf& error) {
-    const auto self = weak.lock();
-    // If the gateway has begun to stop meanwhile, it has refused the request.
-    if (error || !self || !self->connection_ || !self->request_) return;
-    self->schedule_request();
-    self->common_.settle();
-  });
+  Duration pause = std::exchange(request_->pause, 0ms);
+  if (pops_since_ && !common_.pops->admits_more()) pause = std::max(pause, kAdmissionInterval);
+  is_paused_ = pause > 0ms;
+  if (is_paused_) return after(pause, &Client::end_pause);
+  common_.scheduler.add(number_, request_->update, request_->load, common_.now());
+}
+
+// The request may have been refused meanwhile, because it was overdue or the gateway stops.
+void Client::end_pause() {
+  if (is_paused_) schedule_request();
 }
 
 // False: the turn is over before all is written.
@@ -425,14 +469,20 @@ bool Client::write(Budget& budget) {
   }
   Bytes().swap(outgoing_);  // clear() would keep the memory
   sent_ = 0;
+  popped_.reset();
   return true;
 }
 
-void Client::answered(const Result<Bytes>& result) {
+void Client::answered(const Result<Bytes>& result, std::optional<PoppedElements> popped) {
+  popped_ = std::move(popped);
+  if (popped_ && has_left_pop()) return end();
   request_.reset();
+  pops_since_.reset();
+  is_paused_ = false;
   stall_ = {};
   common_.buffers.forget(number_);
   connection_->complete(result);
+  if (popped_ && (finished_ || stream_.has_hung_up())) return probe_reader();
   take_turn(kShortTurn);
 }
 
@@ -456,7 +506,8 @@ bool Client::has_read_on() {
 
 void Client::note_holding() {
   Buffers::Holding holding{
-      connection_->held_input(), connection_->held_replies() + outgoing_.size(),
+      connection_->held_input(),
+      connection_->held_replies() + outgoing_.size() + (popped_ ? popped_->held_bytes() : 0),
       wait_ == Wait::kInput && connection_->within_command() && !connection_->session().is_blocked};
   if (holding.input + holding.replies <= Buffers::kOwnBytes) stall_ = {};
   if (wait_ == Wait::kInput || wait_ == Wait::kOutput) holding.stalled = waits_since_ - stall_;
@@ -466,7 +517,7 @@ void Client::note_holding() {
 }
 
 void Client::stop() {
-  if (connection_->subscriber().is_active()) connection_->subscriber().end({});
+  if (connection_->subscriber().is_active()) connection_->subscriber().end();
   connection_->pop().refuse_to_wait(error_text(stops(), false));
   if (connection_->pop().is_asleep()) wake();
   if (!request_) return;

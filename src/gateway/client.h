@@ -13,6 +13,7 @@
 #include "client/connect/backend.h"
 #include "gateway/buffers.h"
 #include "gateway/connection.h"
+#include "gateway/outstanding_pops.h"
 #include "gateway/packer.h"
 #include "gateway/scheduler.h"
 #include "gateway/stream.h"
@@ -37,7 +38,8 @@ struct Common : std::enable_shared_from_this<Common> {
   // may be ended by it.
   void settle();
   void send(std::uint64_t number, Connection::Request request);
-  void answered(std::uint64_t number, Result<connect::Answer> answer);
+  void answered(std::uint64_t number, Result<connect::Answer> answer,
+                std::optional<PoppedElements> popped);
 
   boost::asio::io_context& context;
   connect::Backend& backend;
@@ -57,6 +59,7 @@ struct Common : std::enable_shared_from_this<Common> {
   Buffers buffers;
   Scheduler scheduler;
   std::shared_ptr<Packer> packer = std::make_shared<Packer>(context, backend, seen);
+  std::shared_ptr<OutstandingPops> pops = std::make_shared<OutstandingPops>(backend, seen);
   boost::asio::steady_timer pause;  // of the scheduler
   std::optional<Duration> pause_ends;
   bool stopping = false;
@@ -72,7 +75,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
   void start();
   void end();
-  // Ends it, and tells it and the log why.
+  // Ends it, and logs why.
   void evict(const std::string& reason);
   // Whether it has been silent for so long that a new client may have its place.
   bool dispensable(Duration now) const;
@@ -88,7 +91,7 @@ class Client : public std::enable_shared_from_this<Client> {
   void tick(Duration now);
   // The request that has waited for the scheduler, and the end of it.
   Connection::Request take_request() { return *std::exchange(request_, std::nullopt); }
-  void answered(const Result<Bytes>& result);
+  void answered(const Result<Bytes>& result, std::optional<PoppedElements> popped = {});
 
   // When the gateway stops: refuses what has not left; whether all is answered; gives up the rest.
   void stop();
@@ -123,10 +126,13 @@ class Client : public std::enable_shared_from_this<Client> {
   void wait_blocked();
   void wait_held();
   bool has_left_pop();
+  void probe_reader();
+  void after(Duration pause, void (Client::*step)());
   void take_turn(Budget budget);
   bool read(Budget& budget);
   void work(Budget& budget);
   void schedule_request();
+  void end_pause();
   bool write(Budget& budget);
   void note_moved(std::size_t bytes);
   void note_holding();
@@ -147,7 +153,10 @@ class Client : public std::enable_shared_from_this<Client> {
   Duration stall_{};       // how long the client was waited for, since it last moved much
   std::size_t moved_ = 0;  // bytes since then
   std::optional<Connection::Request> request_;  // that has yet to leave
-  bool watches_input_ = false;                  // That wait goes on while messages are written.
+  std::optional<Duration> pops_since_;          // while its request is an OrderedPop
+  std::optional<PoppedElements> popped_;  // until their reply, which ends the output, is written
+  bool is_paused_ = false;                // The request is not in the scheduler yet.
+  bool watches_input_ = false;            // That wait goes on while messages are written.
   bool reading_ = false;      // until the socket is empty, so that a pipeline travels as one
   std::size_t gathered_ = 0;  // bytes meanwhile
   bool finished_ = false;     // the client sends no more

@@ -8,7 +8,6 @@
 namespace steward::gateway {
 namespace {
 
-constexpr Duration kLongestWaitForRules = 4s;
 // After its first moments, a gateway that cannot reach the cluster goes by its password file.
 constexpr Duration kTimeToConnect = 1s;
 
@@ -31,7 +30,7 @@ bool CommandGuard::awaits_rules() {
     end_of_wait_.reset();
     return false;
   }
-  if (!end_of_wait_) end_of_wait_ = Clock::now() + kLongestWaitForRules;
+  if (!end_of_wait_) end_of_wait_ = Clock::now() + shared_.request_deadline;
   return Clock::now() < *end_of_wait_;
 }
 

@@ -9,6 +9,7 @@
 #include "gateway/logins.h"
 #include "gateway/replies.h"
 #include "gateway/round_limits.h"
+#include "gateway/selection.h"
 #include "service/kv/command_table.h"
 #include "service/kv/kv_store.h"
 #include "service/kv/reply.h"
@@ -72,7 +73,7 @@ void Connection::receive(BytesView bytes) {
 void Connection::stop_input() {
   closing_ = true;
   backlog_.clear();
-  pop_.finish();
+  if (pop_.is_asleep()) pop_.finish();  // Otherwise it ends with its round.
   if (!subscriber_.has_ended()) subscriber_.reset();
 }
 
@@ -81,7 +82,7 @@ void Connection::on_new_rules() {
   const bool was_authenticated = session_.authenticated;
   const bool is_void = shared_.permissions.permit(session_.login).check_login().has_value();
   if (is_void && (session_.login.ByteSizeLong() > 0 || subscriber_.is_active())) {
-    subscriber_.end("NOPERM this user or its password has been revoked: connect and log in again");
+    subscriber_.disconnect(shared_.revoked, "its user or its password has been revoked");
   } else if (is_void || !was_authenticated) {
     log_out(shared_, session_);
   }
@@ -180,6 +181,8 @@ Connection::Request Connection::make_request(std::size_t values) {
     out.load = more;
   }
   out.pause = timing_.stamp(request_, asked_, shared_.clock, wall_clock());
+  pop_.adjust(request_);
+  out.pop = pop_.ordered_pop();
   asked_values_ = out.load.values;
   // The result of a read is not kept, and cannot be lost.
   if (out.update) {
@@ -217,7 +220,9 @@ Connection::Request Connection::ask_next_piece() {
 
 void Connection::wrap(Request& out) {
   if (is_tracked_) {
-    out.payload = reader_.request(std::move(out.payload), out.update, session_.view, author_);
+    out.payload =
+        reader_.request(std::move(out.payload), out.update, session_.view, author_.name());
+    if (out.pop) out.pop->author = author_.name();
   }
   out.load.bytes = out.payload.size();
 }
@@ -250,11 +255,11 @@ void Connection::take(ParsedCommand parsed) {
   if (!problem && !session_.authenticated && !needs_no_login(*spec)) {
     problem = "NOAUTH Authentication required.";
   }
-  if (must_wait(is_local && !problem ? spec : nullptr, parsed.command)) {
+  if (must_wait(problem ? nullptr : spec, is_local, parsed.command)) {
     return backlog_.put_back(std::move(parsed));
   }
   ++shared_.commands_processed;
-  if (problem) return reject(name, *problem);
+  if (problem) return reject(name, parsed.command, *problem);
   session_.last_command = spec->name;
   if (is_local || session_.in_transaction || session_.only_listens()) {
     problem = guard_.check(*spec, parsed.command);
@@ -262,13 +267,14 @@ void Connection::take(ParsedCommand parsed) {
       return subscriber_.take(*verb, parsed.command, std::move(problem));
     }
   }
-  problem ? reject(name, *problem) : dispatch(name, std::move(parsed));
+  problem ? reject(name, parsed.command, *problem) : dispatch(name, std::move(parsed));
 }
 
-// `local` is null unless the command is a valid local one. Commands on subscriptions are answered
-// outside the rounds, so the two kinds wait for each other.
-bool Connection::must_wait(const kv::CommandSpec* local, const kv::Command& command) {
-  round_closed_ = local != nullptr && needs_answer_first(local->name, request_);
+// `spec` is null unless the command is valid. Commands on subscriptions are answered outside the
+// rounds, so the two kinds wait for each other.
+bool Connection::must_wait(const kv::CommandSpec* spec, bool is_local, const kv::Command& command) {
+  const kv::CommandSpec* local = is_local ? spec : nullptr;
+  round_closed_ = spec != nullptr && needs_answer_first(*spec, request_, author_.has_write());
   if (round_closed_) return true;
   const auto verb = local == nullptr ? std::nullopt : SubscriptionVerb::of(local->name);
   if (!verb || session_.in_transaction) {
@@ -287,8 +293,7 @@ void Connection::dispatch(std::string_view name, ParsedCommand parsed) {
   if (take_control(name)) return;
   if (session_.in_transaction) {
     if (tracks() && may_change_view(name)) {
-      session_.transaction_failed = true;
-      return reply_error("ERR SELECT inside MULTI is not allowed here");
+      return reject(name, parsed.command, "ERR SELECT inside MULTI is not allowed here");
     }
     return queue(std::move(parsed));
   }
@@ -296,7 +301,9 @@ void Connection::dispatch(std::string_view name, ParsedCommand parsed) {
 }
 
 // Before it runs. An EXEC takes its transaction with it.
-void Connection::reject(std::string_view name, std::string_view problem) {
+void Connection::reject(std::string_view name, const kv::Command& command,
+                        std::string_view problem) {
+  if (name == "select") note_refused_select(shared_, session_, command);
   session_.transaction_failed |= session_.in_transaction;
   if (name == "watch" && problem.find(" exceeds ") != BytesView::npos) session_.watched.fail();
   if (name != "exec") return reply_error(problem);
@@ -330,7 +337,7 @@ bool Connection::take_control(std::string_view name) {
     log_out(shared_, session_);
     session_.protocol = Protocol::kResp2;
     session_.name.clear();
-    session_.view = audit::VIEW_LIVE;
+    session_.select(audit::VIEW_LIVE);
     reader_.reset();
     subscriber_.reset();
     reply_simple("RESET");
@@ -406,22 +413,25 @@ void Connection::run(kv::Command command) {
   if (const kv::CommandSpec* spec = kv::find_command(command.args(0))) {
     const bool live = session_.view == audit::VIEW_LIVE;
     const bool watches = spec->name == "watch";
-    if (watches && (!live || !session_.watched.expect(command))) {
-      session_.watched.fail();
-      if (live) return reply_error(kv::kTooManyWatched);
-    }
-    if (!live && needs_update(*spec)) {
-      return reply_error("READONLY this state was regenerated for reading; SELECT 0 to write");
-    }
+    auto error = check_selection(session_, *spec);
+    if (watches && !error && !session_.watched.expect(command)) error = kv::kTooManyWatched;
+    if (watches && error) session_.watched.fail();
+    if (error) return reply_error(*error);
     // Servers name the writers of its keys as alternatives only if it travels alone.
     round_closed_ |= tracks() && spec->name == "getany";
-    round_closed_ |= spec->blocks;
-    if (spec->blocks && !request_.atomic()) pop_.begin_attempt(*spec, command);
+    if (spec->blocks && !request_.atomic()) return run_pop(*spec, std::move(command));
     Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
     slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);
     return ask_service(std::move(command), std::move(slot), needs_update(*spec));
   }
   run_local(command);
+}
+
+void Connection::run_pop(const kv::CommandSpec& spec, kv::Command command) {
+  round_closed_ = true;
+  command = pop_.begin_step(spec, std::move(command), request_.commands().empty());
+  const bool pops = !pop_.is_reading();
+  ask_service(std::move(command), {Slot::Kind::kService, pops || pop_.needs_latest_state()}, pops);
 }
 
 void Connection::run_local(const kv::Command& command) {
@@ -478,19 +488,9 @@ void Connection::ask_service(kv::Command command, Slot slot, bool is_write) {
   if (request_.commands().empty() && session_.login.ByteSizeLong() > 0) {
     request_.set_login(session_.login.SerializeAsString());
   }
-  note_author(is_write);
+  author_.note(author_of(shared_, session_), is_write);
   *request_.add_commands() = std::move(command);
   slots_.add(std::move(slot));
-}
-
-// Only within a transaction can the name change.
-void Connection::note_author(bool is_write) {
-  const std::string_view name = author_of(shared_, session_);
-  const bool is_first_write = !has_write_ && is_write;
-  has_write_ |= is_write;
-  if (request_.commands().empty()) author_ = name;
-  if (name == author_) return;
-  other_names_.insert(is_first_write ? std::exchange(author_, name) : std::string(name));
 }
 
 void Connection::reply(const kv::Value& value) {
@@ -504,8 +504,8 @@ void Connection::complete(const Result<Bytes>& result) {
   waiting_ = false;
   if (!result.ok()) return fill_all(error_text(result.error(), writes(request_)));
   if (!is_tracked_) return fill(*result);
-  const bool goes_on = has_write_ && values_in(*result) < request_.commands().size();
-  const Result<Bytes> inner = reader_.result(*result, goes_on, other_names_);
+  const bool goes_on = author_.has_write() && values_in(*result) < request_.commands().size();
+  const Result<Bytes> inner = reader_.result(*result, goes_on, author_.other_names());
   // Its errors are worded for Redis' clients.
   if (!inner) return fill_all(inner.error().message);
   fill(*inner);
@@ -561,9 +561,7 @@ void Connection::take_piece(const kv::Response& response) {
 // Takes the replies to the first commands of the round.
 void Connection::fill(const google::protobuf::RepeatedPtrField<kv::Value>& values) {
   const int last = request_.commands_size() - 1;
-  if (last < values.size() && pop_.falls_asleep(request_.commands(last), values[last])) {
-    slots_.withhold_last();
-  }
+  if (last < values.size() && pop_.falls_asleep(values[last])) slots_.withhold_last();
   slots_.fill(values);
   if (slots_.empty()) return finish_round();
   // The rest of the round goes out next, because a limit has ended this request.
@@ -589,8 +587,8 @@ void Connection::finish_round() {
   pop_.end_round();
   slots_.clear();
   round_cost_ = round_arguments_ = 0;
-  round_closed_ = has_write_ = is_tracked_ = false;
-  other_names_.clear();
+  round_closed_ = is_tracked_ = false;
+  author_ = {};
 }
 
 }  // namespace steward::gateway

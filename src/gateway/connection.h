@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -19,6 +18,7 @@
 #include "gateway/load.h"
 #include "gateway/reply_slots.h"
 #include "gateway/reservation.h"
+#include "gateway/round_author.h"
 #include "gateway/session.h"
 #include "gateway/subscriber.h"
 #include "gateway/users.h"
@@ -33,6 +33,7 @@ class Connection {
     Bytes payload;        // a kv::Request, within an audit::Request if there is accountability
     Load load;
     Duration pause{0};  // before it is sent, so that agreed time can catch up
+    std::optional<OrderedPop> pop = {};
   };
   // What one call of advance() may do.
   struct Turn {
@@ -107,20 +108,20 @@ class Connection {
   void wrap(Request& out);
   bool fits_round(const ParsedCommand& next) const;
   void take(ParsedCommand parsed);
-  bool must_wait(const kv::CommandSpec* local, const kv::Command& command);
+  bool must_wait(const kv::CommandSpec* spec, bool is_local, const kv::Command& command);
   void dispatch(std::string_view name, ParsedCommand parsed);
-  void reject(std::string_view name, std::string_view problem);
+  void reject(std::string_view name, const kv::Command& command, std::string_view problem);
   bool take_control(std::string_view name);
   void exec();
   void run_queued();
   void queue(ParsedCommand parsed);
   void run(kv::Command command);
+  void run_pop(const kv::CommandSpec& spec, kv::Command command);
   void run_local(const kv::Command& command);
   void run_info(const kv::Command& command);
   void ask_memory(Slot slot);
   void ask_nothing(Slot slot);
   void ask_service(kv::Command command, Slot slot, bool is_write);
-  void note_author(bool is_write);
   void end_transaction();
 
   void reply(const kv::Value& value);
@@ -146,9 +147,7 @@ class Connection {
   // The round being put together or under way.
   kv::Request request_;
   ReplySlots slots_{request_, session_.watched, output_};
-  std::string author_;  // the connection's name at its first write, or else at its first read
-  std::set<std::string> other_names_;
-  bool has_write_ = false;
+  RoundAuthor author_;
   bool is_tracked_ = false;  // Its requests are within an audit::Request.
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;

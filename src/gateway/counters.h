@@ -14,6 +14,18 @@ inline constexpr metrics::Gauge kClients{{
 inline constexpr metrics::Gauge kBlockedClients{{
     "gateway_blocked_clients", kObjects, "",
     "The connections that wait in a blocking pop."}};
+inline constexpr metrics::Gauge kUnansweredPops{{
+    "gateway_unanswered_pops", kObjects, "",
+    "The blocking pops that have been sent to be ordered and have no result yet."}};
+inline constexpr metrics::Gauge kElementsToReturn{{
+    "gateway_elements_to_return", kObjects, "",
+    "The elements that were popped for clients that no longer wait, and are not back yet."}};
+inline constexpr metrics::Counter kReturnedElements{{
+    "gateway_returned_elements", kEvents, "",
+    "An element was put back, because the client of its blocking pop no longer waited."}};
+inline constexpr metrics::Counter kLostElements{{
+    "gateway_lost_elements", kEvents, "",
+    "An element of a blocking pop may be lost, for the reason in the gateway's log."}};
 inline constexpr metrics::Gauge kMaxClients{{
     "gateway_max_clients", kObjects, "",
     "The most connections that the gateway accepts."}};
@@ -32,6 +44,9 @@ inline constexpr metrics::Counter kDenials{{
 inline constexpr metrics::Gauge kSubscriptions{{
     "gateway_subscriptions", kObjects, "",
     "The subscriptions of all connections to channels and patterns."}};
+inline constexpr metrics::Gauge kUnconfirmed{{
+    "gateway_subscriptions_unconfirmed", kMicroseconds, "",
+    "How long ago the cluster last confirmed the subscriptions, which it should do every 5 s."}};
 inline constexpr metrics::Counter kDeliveries{{
     "gateway_messages", kEvents, "",
     "A message has arrived for one subscriber."}};

@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include "common/log.h"
 #include "gateway/subscriber.h"
+#include "service/messages/topic_limits.h"
 
 namespace steward::gateway {
 namespace {
+
+constexpr Duration kCutOffAfter = 3 * kv::kRenewalPeriod;
 
 Bytes encode_message(const kv::Message& message, const std::optional<Bytes>& pattern) {
   constexpr std::size_t kFramingBytes = 56;
@@ -25,11 +29,9 @@ Bytes encode_message(const kv::Message& message, const std::optional<Bytes>& pat
 FanOut::FanOut(boost::asio::io_context& context, connect::Backend& backend, Sequence& seen,
                Shared& shared)
     : shared_(shared),
-      follower_(
-          std::make_shared<LogFollower>(context, backend, seen,
-                                        [this](const std::vector<LogFollower::Notice>& notices) {
-                                          for (const auto& notice : notices) on_notice(notice);
-                                        })),
+      follower_(std::make_shared<LogFollower>(
+          context, backend, seen,
+          [this](const std::vector<LogFollower::Notice>& notices) { on_answer(notices); })),
       waiters_({[this](const kv::Topic& topic) { return follower_->subscribe(topic); },
                 [this](Handle handle) { follower_->unsubscribe(handle); }}) {}
 
@@ -42,6 +44,34 @@ FanOut::Handle FanOut::subscribe(const kv::Topic& topic, Subscriber& subscriber)
 
 void FanOut::forget(Handle handle) {
   if (members_.erase(handle) > 0) follower_->unsubscribe(handle);
+}
+
+Duration FanOut::unconfirmed_for() const {
+  if (std::ranges::none_of(shared_.subscribers.all, &Subscriber::is_subscribed)) return 0s;
+  return std::chrono::duration_cast<Duration>(Clock::now() - confirmation_arrived_at_);
+}
+
+void FanOut::check_confirmation() {
+  const Duration age = unconfirmed_for();
+  const std::string problem = fmt::format(
+      "the cluster has not confirmed the subscriptions for {} s, so this site may be cut off",
+      age / 1s);
+  const bool was_cut_off = std::exchange(is_cut_off_, age >= kCutOffAfter);
+  if (is_cut_off_ && !was_cut_off) log::warning("{}; see `steward status`", problem);
+  if (was_cut_off && !is_cut_off_ && age > 0s)
+    log::info("the cluster confirms the subscriptions again");
+  Subscribers& subscribers = shared_.subscribers;
+  if (subscribers.timeout == 0s || age < subscribers.timeout) return;
+  for (Subscriber* one : subscribers.all) {
+    if (one->is_subscribed()) one->disconnect(subscribers.timed_out, problem);
+  }
+}
+
+void FanOut::on_answer(const std::vector<LogFollower::Notice>& notices) {
+  if (std::exchange(confirmed_at_, follower_->confirmed_at()) != follower_->confirmed_at()) {
+    confirmation_arrived_at_ = Clock::now();
+  }
+  for (const auto& notice : notices) on_notice(notice);
 }
 
 void FanOut::on_notice(const LogFollower::Notice& notice) {

@@ -33,6 +33,12 @@ class FanOut {
   // It also unsubscribes.
   void forget(Handle handle);
 
+  // How long ago the cluster last confirmed the subscriptions. It is 0 if there are none.
+  Duration unconfirmed_for() const;
+  // Call it every second. It logs when confirmations stop or resume, and applies the timeout.
+  void check_confirmation();
+
+  void pace_by(std::shared_ptr<Turns> turns) { follower_->pace_by(std::move(turns)); }
   KeyWaiters& waiters() { return waiters_; }
   std::size_t subscriptions() const { return members_.size(); }
   bool is_idle() const { return follower_->is_idle(); }
@@ -43,6 +49,7 @@ class FanOut {
     std::optional<Bytes> pattern;
   };
 
+  void on_answer(const std::vector<LogFollower::Notice>& notices);
   void on_notice(const LogFollower::Notice& notice);
   void deliver(const LogFollower::Notice& notice);
   void drop_slowest();
@@ -51,6 +58,10 @@ class FanOut {
   std::unordered_map<Handle, Member> members_;
   std::shared_ptr<LogFollower> follower_;
   KeyWaiters waiters_;
+  std::chrono::steady_clock::time_point confirmed_at_;  // as in LogFollower
+  // The timeout counts from here, because a subscriber that has waited out an outage is current.
+  std::chrono::steady_clock::time_point confirmation_arrived_at_;
+  bool is_cut_off_ = false;  // as the log has it
 };
 
 }  // namespace steward::gateway

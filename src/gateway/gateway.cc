@@ -62,17 +62,24 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     common_->shared.linearizable_reads = options.linearizable_reads;
     common_->shared.users.unnamed_apart = options.unnamed_apart;
     common_->shared.accountability = options.accountability;
+    common_->shared.any_database = options.any_database;
+    common_->shared.request_deadline = options.request_deadline;
+    common_->shared.subscribers.timeout = options.subscriber_timeout;
     common_->max_handshakes = options.max_handshakes;
     common_->shared.subscribers.max_queued_bytes = options.max_queued_bytes;
     common_->shared.password_checker = std::make_shared<PasswordChecker>(context);
     common_->shared.fan_out =
         std::make_shared<FanOut>(context, log_reads_, common_->seen, common_->shared);
+    common_->shared.fan_out->pace_by(common_->deliveries);
     common_->shared.backend_facts = [this] {
       auto facts = common_->backend.facts();
       facts.emplace_back("steward_requests_under_way",
                          std::to_string(common_->scheduler.under_way()));
       facts.emplace_back("steward_requests_waiting", std::to_string(common_->scheduler.waiting()));
       facts.emplace_back("steward_buffered_bytes", std::to_string(common_->buffers.shared_bytes()));
+      facts.emplace_back("steward_unanswered_pops", std::to_string(common_->pops->size()));
+      facts.emplace_back("steward_elements_to_return",
+                         std::to_string(common_->pops->returns().held()));
       return facts;
     };
   }
@@ -110,6 +117,8 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       self->address_watch_->check();
       self->tick_clients();
       self->common_->shared.fan_out->waiters().pass_seconds(kRefreshInterval.count());
+      self->common_->shared.fan_out->check_confirmation();
+      self->common_->pops->tick(self->common_->now(), self->common_->shared.request_deadline);
       self->end_stalled();
       self->refresh();
     });
@@ -132,6 +141,13 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
     common_->strangers.clear();
     common_->in_handshake.clear();
     common_->clients.clear();
+    if (!common_->pops->is_idle()) {
+      log::warning(
+          "jobs may be lost: the gateway ends with {} unanswered pops, and with {} elements that "
+          "it has not returned",
+          common_->pops->size(), common_->pops->returns().held());
+    }
+    common_->pops.reset();
     rules_watch_.reset();
     common_->shared.fan_out.reset();
     common_->shared.password_checker.reset();
@@ -183,7 +199,7 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       if (late) client->give_up();
       if (late || client->all_answered()) client->end();
     }
-    if (common_->clients.empty()) {
+    if (common_->clients.empty() && (late || common_->pops->is_idle())) {
       common_->shared.fan_out->waiters().pass_seconds(KeyWaiters::kUnusedSeconds);
       if (late || common_->shared.fan_out->is_idle()) return done();
       deadline = std::min(deadline, common_->now() + kLongestWithdrawal);

@@ -32,10 +32,19 @@ struct GatewayOptions {
   std::size_t servers = 0;                   // to which the backend connects
   std::size_t window_scale = 1;              // as wire::window_scale says of the cluster
   std::size_t max_queued_bytes = 256 << 20;  // of the messages for all subscribers
+  bool any_database = false;                 // SELECT takes every number for database 0.
+  // Subscribers are disconnected when the cluster has not confirmed them for so long, unless it is
+  // 0.
+  Duration subscriber_timeout{0};
+  Duration request_deadline = connect::kRequestDeadline;  // It should equal the backend's.
 };
 
 class Gateway {
  public:
+  // The backend needs room for so many more requests than usual, because pops outlast their
+  // deadline.
+  static constexpr std::size_t kExtraRequests = 1024;
+
   // Binds and begins to accept. Says in the log when anybody may come from other machines, or, if
   // it may not be open, is kBadInput. `context` and `backend` outlive the gateway; calls of the
   // backend that are under way when the gateway ends may still complete, to no effect.

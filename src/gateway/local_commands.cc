@@ -1,14 +1,13 @@
 #include "gateway/local_commands.h"
 
 #include <algorithm>
-#include <limits>
 
 #include "gateway/acl_commands.h"
 #include "gateway/colliding_arguments.h"
 #include "gateway/config_commands.h"
 #include "gateway/describe.h"
 #include "gateway/login_commands.h"
-#include "service/audit/views.h"
+#include "gateway/selection.h"
 #include "service/kv/command_table.h"
 #include "service/kv/reply.h"
 #include "service/kv/unsupported.h"
@@ -34,25 +33,6 @@ void run_ping(Shared& /*shared*/, Session& session, const kv::Command& command, 
 void run_echo(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
               kv::Value& reply) {
   reply.set_bulk(command.args(1));
-}
-
-// With accountability also the states that an operator had regenerated.
-void run_select(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  const std::string name = lower_case(command.args(1).substr(0, 64));
-  for (const audit::View view : audit::kViews) {
-    if (!shared.accountability || name != audit::name_of(view)) continue;
-    session.view = view;
-    return kv::set_ok(reply);
-  }
-  const auto index = kv::parse_integer(command.args(1));
-  if (!index) return kv::set_error(reply, kv::kNotAnInteger);
-  if (*index < std::numeric_limits<int>::min() || *index > std::numeric_limits<int>::max()) {
-    return kv::set_error(
-        reply, "ERR value is out of range, value must between -2147483648 and 2147483647");
-  }
-  if (*index != 0) return kv::set_error(reply, "ERR DB index is out of range");
-  session.view = audit::VIEW_LIVE;
-  kv::set_ok(reply);
 }
 
 void run_unwatch(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,

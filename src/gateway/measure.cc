@@ -26,6 +26,11 @@ void measure_clients(const Common& common, metrics::Samples& samples) {
   const Shared& shared = common.shared;
   samples.add(counters::kClients, common.clients.size());
   samples.add(counters::kBlockedClients, shared.fan_out->waiters().size());
+  const ElementReturns& returns = common.pops->returns();
+  samples.add(counters::kUnansweredPops, common.pops->size());
+  samples.add(counters::kElementsToReturn, returns.held());
+  samples.add(counters::kReturnedElements, returns.returned());
+  samples.add(counters::kLostElements, returns.lost());
   samples.add(counters::kMaxClients, shared.max_connections);
   samples.add(counters::kConnections, shared.connections_received);
   samples.add(counters::kCommands, shared.commands_processed);
@@ -38,6 +43,8 @@ void measure_clients(const Common& common, metrics::Samples& samples) {
   add_refusals("too_many_clients", shared.rejected);
   add_refusals("evicted", shared.evicted);
   add_refusals("dropped_subscriber", shared.subscribers.dropped);
+  add_refusals("subscriber_timeout", shared.subscribers.timed_out);
+  add_refusals("revoked_login", shared.revoked);
   const auto add_denials = [&](const char* name, kv::Refusal::Reason reason) {
     samples.add(counters::kDenials, shared.acl_log.count(reason), {{"reason", name}});
   };
@@ -45,6 +52,8 @@ void measure_clients(const Common& common, metrics::Samples& samples) {
   add_denials("key", kv::Refusal::KEY);
   add_denials("channel", kv::Refusal::CHANNEL);
   samples.add(counters::kSubscriptions, shared.fan_out->subscriptions());
+  samples.add(counters::kUnconfirmed,
+              static_cast<std::uint64_t>(shared.fan_out->unconfirmed_for().count()));
   samples.add(counters::kDeliveries, shared.subscribers.messages);
   samples.add(counters::kQueuedMessages, shared.subscribers.queued_bytes);
   samples.add(counters::kRequestsInFlight, common.scheduler.under_way());

@@ -28,7 +28,7 @@ const Manner& manner_of(Packer::Kind kind, const connect::Backend& backend) {
 }  // namespace
 
 void Packer::add(Kind kind, Bytes payload, connect::Backend::Callback done) {
-  if (!backend_.takes_packs()) return send_alone(kind.update, std::move(payload), std::move(done));
+  if (!backend_.takes_packs()) return send_alone(kind, std::move(payload), std::move(done));
   Line& line = lines_.try_emplace(kind, context_).first->second;
   const std::size_t bytes = sizeof(std::uint32_t) + payload.size();
   const Manner& manner = manner_of(kind, backend_);
@@ -43,8 +43,8 @@ void Packer::add(Kind kind, Bytes payload, connect::Backend::Callback done) {
   }
 }
 
-void Packer::send_alone(bool update, Bytes payload, connect::Backend::Callback done) {
-  send(update, std::move(payload), false, std::move(done));
+void Packer::send_alone(Kind kind, Bytes payload, connect::Backend::Callback done) {
+  send(kind, std::move(payload), false, std::move(done));
 }
 
 void Packer::flush_after(Duration pause, Kind kind) {
@@ -72,10 +72,10 @@ void Packer::flush(Kind kind) {
                parts = std::exchange(line.parts, {})](Result<connect::Answer> answer) mutable {
     const auto self = weak.lock();
     if (!self) return;
-    self->unpack(kind.update, parts, std::move(answer));
+    self->unpack(kind, parts, std::move(answer));
     self->landed(kind, parts.size());
   };
-  send(kind.update, std::move(payload), packed, std::move(done));
+  send(kind, std::move(payload), packed, std::move(done));
 }
 
 // Without the pause clients stay in two groups, each of which waits for the batch of the other.
@@ -88,13 +88,16 @@ void Packer::landed(Kind kind, std::size_t parts) {
   flush_after(manner.returning, kind);
 }
 
-void Packer::send(bool update, Bytes payload, bool packed, connect::Backend::Callback done) {
-  if (update) return backend_.submit(std::move(payload), packed, std::move(done));
+void Packer::send(Kind kind, Bytes payload, bool packed, connect::Backend::Callback done) {
+  if (!kind.has_deadline) {
+    return backend_.submit_without_deadline(std::move(payload), packed, std::move(done));
+  }
+  if (kind.update) return backend_.submit(std::move(payload), packed, std::move(done));
   backend_.query(std::move(payload), packed, seen_, std::move(done));
 }
 
 // Parts without a result were not executed.
-void Packer::unpack(bool update, std::vector<Part>& parts, Result<connect::Answer> answer) {
+void Packer::unpack(Kind kind, std::vector<Part>& parts, Result<connect::Answer> answer) {
   if (parts.size() == 1) return parts.front().done(std::move(answer));
   const auto results = wire::parts_of(answer ? BytesView(answer->result) : BytesView());
   for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -103,7 +106,7 @@ void Packer::unpack(bool update, std::vector<Part>& parts, Result<connect::Answe
     } else if (i < results.size()) {
       parts[i].done(connect::Answer{answer->sequence, Bytes(results[i])});
     } else {
-      send_alone(update, std::move(parts[i].payload), std::move(parts[i].done));
+      send_alone(kind, std::move(parts[i].payload), std::move(parts[i].done));
     }
   }
 }

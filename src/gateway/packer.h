@@ -25,6 +25,7 @@ class Packer : public std::enable_shared_from_this<Packer> {
     bool update = false;
     bool heavy = false;
     bool reads_values = false;
+    bool has_deadline = true;  // Only an update can do without.
     auto operator<=>(const Kind&) const = default;
   };
 
@@ -34,7 +35,10 @@ class Packer : public std::enable_shared_from_this<Packer> {
 
   // `done` is called as the backend would.
   void add(Kind kind, Bytes payload, connect::Backend::Callback done);
-  void send_alone(bool update, Bytes payload, connect::Backend::Callback done);
+  void send_alone(Kind kind, Bytes payload, connect::Backend::Callback done);
+  void send_alone(bool update, Bytes payload, connect::Backend::Callback done) {
+    send_alone(Kind{.update = update}, std::move(payload), std::move(done));
+  }
 
  private:
   struct Part {
@@ -53,8 +57,8 @@ class Packer : public std::enable_shared_from_this<Packer> {
   void flush_after(Duration pause, Kind kind);
   void landed(Kind kind, std::size_t parts);
   void flush(Kind kind);
-  void send(bool update, Bytes payload, bool packed, connect::Backend::Callback done);
-  void unpack(bool update, std::vector<Part>& parts, Result<connect::Answer> answer);
+  void send(Kind kind, Bytes payload, bool packed, connect::Backend::Callback done);
+  void unpack(Kind kind, std::vector<Part>& parts, Result<connect::Answer> answer);
 
   boost::asio::io_context& context_;
   connect::Backend& backend_;

@@ -16,11 +16,16 @@ inline bool ends_watching(std::string_view name) {
 // These may choose another state to read from, so what was asked before them is answered first.
 inline bool may_change_view(std::string_view name) { return name == "select" || name == "reset"; }
 
-// ACL LOG has to show the refusals of the earlier commands, and an earlier CONFIG GET must not show
-// a later CONFIG SET. `name` is that of a local command's row.
-inline bool needs_answer_first(std::string_view name, const kv::Request& earlier) {
-  return (name == "acl|log" && !earlier.commands().empty()) ||
-         (name == "config|set" && earlier.wants_memory());
+// Whether the earlier commands of the round have to be answered before this one.
+inline bool needs_answer_first(const kv::CommandSpec& spec, const kv::Request& earlier,
+                               bool has_write) {
+  if (earlier.commands().empty()) return false;
+  // A blocking pop begins with a read under the gateway's own login, and its result is awaited for
+  // longer than any other. A move can share an update that is needed anyway.
+  if (spec.blocks) return !spec.moves() || !has_write;
+  // ACL LOG has to show the refusals of the earlier commands, and an earlier CONFIG GET must not
+  // show a later CONFIG SET.
+  return spec.name == "acl|log" || (spec.name == "config|set" && earlier.wants_memory());
 }
 
 // What is written after these may be another user's.

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/connect/backend.h"
 #include "crypto/secret.h"
 #include "gateway/access.h"
 #include "gateway/acl_log.h"
@@ -39,6 +40,10 @@ struct Session {
   std::size_t subscriptions() const { return channels + patterns; }
   // RESP2 cannot tell messages from replies, so it allows a subscriber only a few commands.
   bool only_listens() const { return subscriptions() > 0 && protocol == Protocol::kResp2; }
+  void select(audit::View chosen) {
+    view = chosen;
+    lacks_database = false;
+  }
 
   std::uint64_t id = 0;
   bool authenticated = true;
@@ -55,6 +60,7 @@ struct Session {
   bool transaction_failed = false;
   bool is_blocked = false;              // It is among the KeyWaiters.
   audit::View view = audit::VIEW_LIVE;  // that SELECT chose
+  bool lacks_database = false;          // A later SELECT was refused.
   std::vector<ParsedCommand> queued;    // by MULTI
   WatchedKeys watched;
   Clock::time_point connected{};
@@ -87,6 +93,8 @@ struct Subscribers {
   std::size_t max_queued_bytes = SIZE_MAX;
   std::uint64_t messages = 0;  // Each counts once for each receiver.
   Refusals dropped;
+  Refusals timed_out;
+  Duration timeout{0};  // as GatewayOptions::subscriber_timeout
 };
 
 struct Shared {
@@ -95,6 +103,8 @@ struct Shared {
   std::optional<Access> access;     // none: anybody's
   bool linearizable_reads = false;  // CONFIG SET steward-read
   bool accountability = false;      // of the cluster behind
+  bool any_database = false;
+  Duration request_deadline = connect::kRequestDeadline;
   std::uint32_t max_connections = 10'000;
   std::uint16_t port = 0;
   std::uint64_t next_id = 1;
@@ -105,6 +115,7 @@ struct Shared {
   Refusals failed_handshakes;
   Refusals rejected;  // since there is no room
   Refusals evicted;   // for what they kept from others
+  Refusals revoked;   // Their user or password was removed.
   Users users;
   Permissions permissions;
   AclLog acl_log;

@@ -3,13 +3,24 @@
 #include <algorithm>
 
 #include "gateway/fan_out.h"
-#include "service/messages/topic_index.h"
 #include "service/messages/topic_limits.h"
 
 namespace steward::gateway {
 namespace {
 
 std::size_t weight_of_topic(BytesView name) { return name.size() + 64; }
+
+kv::Topic topic_of_pattern(const Bytes& name) {
+  return SubscriptionVerb{"psubscribe", true, true}.topic(name, {});
+}
+
+bool has_room_for_patterns(kv::WildQuota quota, const kv::Command& command) {
+  for (int i = 1; i < command.args_size(); ++i) {
+    quota.add(topic_of_pattern(command.args(i)));
+    if (quota.bytes() > kv::WildQuota::kBytesOfConnection) return false;
+  }
+  return true;
+}
 
 void write_confirmation(const SubscriptionVerb& verb, const Bytes* name, const Session& session,
                         Bytes& out) {
@@ -88,6 +99,10 @@ std::optional<std::string> Subscriber::check_limits(const SubscriptionVerb& verb
   if (topic_bytes_ + added > kMaxTopicBytes) {
     return "ERR the subscriptions of this connection would exceed 1 MiB: use a pattern";
   }
+  if (verb.joins && verb.of_patterns && !has_room_for_patterns(wildcards_, command)) {
+    return "ERR the wildcards of this connection's patterns would exceed 2 KiB: end some, or use "
+           "patterns whose only wildcard is a final star";
+  }
   if (shared_.subscribers.topic_bytes + added > kMaxTopicBytesOfAll) {
     return "ERR the subscriptions at this gateway would exceed 64 MiB: use another gateway";
   }
@@ -99,6 +114,7 @@ void Subscriber::join(Change& change, const Bytes& name) {
   if (handle == 0) {
     handle = shared_.fan_out->subscribe(change.verb.topic(name, session_.login), *this);
     subscriptions_.emplace(handle, Subscription{name, change.verb.of_patterns});
+    if (change.verb.of_patterns) wildcards_.add(topic_of_pattern(name));
     topic_bytes_ += weight_of_topic(name);
     shared_.subscribers.topic_bytes += weight_of_topic(name);
   }
@@ -121,6 +137,7 @@ void Subscriber::erase_topic(Handle handle) {
   const auto found = topics.find(one.name);
   if (found == topics.end() || found->second != handle) return;
   topics.erase(found);
+  if (one.is_pattern) wildcards_.remove(topic_of_pattern(one.name));
   topic_bytes_ -= weight_of_topic(one.name);
   shared_.subscribers.topic_bytes -= weight_of_topic(one.name);
 }
@@ -147,10 +164,7 @@ void Subscriber::on_confirmed(Handle handle) {
 
 void Subscriber::on_ended(Handle handle, const std::string& error) {
   Subscription& one = subscriptions_.at(handle);
-  if (one.is_open) {
-    shared_.subscribers.dropped.add("closed the connection of " + session_.address + ": " + error);
-    return end(error);
-  }
+  if (one.is_open) return disconnect(shared_.subscribers.dropped, error);
   one.error = error;
   erase_topic(handle);
   answer_settled();
@@ -275,19 +289,21 @@ void Subscriber::reset() {
   outbox_.clear();
 }
 
-void Subscriber::end(std::string_view error) {
+void Subscriber::end() {
   if (std::exchange(has_ended_, true)) return;
   leave_all();
-  if (!error.empty()) outbox_.add_replies(error_line(error));
   session_.wake();
 }
 
+void Subscriber::disconnect(Refusals& kind, const std::string& reason) {
+  if (!has_ended_) kind.add("closed the connection of " + session_.address + ": " + reason);
+  end();
+}
+
 void Subscriber::drop_as_slow() {
-  if (has_ended_) return outbox_.clear();  // There is no room even for its last words.
-  shared_.subscribers.dropped.add("closed the connection of " + session_.address +
-                                  ": it read its messages too slowly");
+  if (has_ended_) return outbox_.clear();  // There is no room even for its last messages.
   outbox_.drop_unbegun();
-  end("LOST this subscriber has read its messages too slowly: subscribe again, and read faster");
+  disconnect(shared_.subscribers.dropped, "it read its messages too slowly");
 }
 
 }  // namespace steward::gateway

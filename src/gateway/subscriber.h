@@ -18,6 +18,7 @@
 #include "gateway/outbox.h"
 #include "gateway/session.h"
 #include "service/messages/messages.pb.h"
+#include "service/messages/wild_parts.h"
 
 namespace steward::gateway {
 
@@ -53,12 +54,16 @@ class Subscriber {
             std::optional<std::string> error);
   bool awaits_cluster() const { return !pending_.empty(); }
   bool owes_replies() const { return awaits_cluster() || outbox_.has_due(); }
-  bool is_active() const { return awaits_cluster() || session_.subscriptions() > 0; }
+  bool is_subscribed() const { return session_.subscriptions() > 0; }
+  bool is_active() const { return awaits_cluster() || is_subscribed(); }
 
   // It drops all subscriptions and messages without a word.
   void reset();
-  // The connection is to be closed after the queued messages and this error, which may be empty.
-  void end(std::string_view error);
+  // The connection is to be closed after the queued messages. It gets no error, because client
+  // libraries fail on a reply that they have not asked for.
+  void end();
+  // It also counts and logs the reason.
+  void disconnect(Refusals& kind, const std::string& reason);
   void drop_as_slow();
   bool has_ended() const { return has_ended_; }
 
@@ -122,6 +127,7 @@ class Subscriber {
   Topics channels_;  // These two include the pending changes, whereas the session's counts do not.
   Topics patterns_;
   std::size_t topic_bytes_ = 0;
+  kv::WildQuota wildcards_;  // of patterns_
   std::map<Handle, Subscription> subscriptions_;
 
   std::list<Change> pending_;

@@ -47,10 +47,24 @@ TEST_F(GatewayUsers, APoolReadsOnOneConnectionAndWritesOnAnother) {
   EXPECT_EQ(say(one_, "SET own 1\n"), Label::kSuspect);
 }
 
+TEST_F(GatewayUsers, AReturnedElementDependsOnItsPop) {
+  run(eve_, {"RPUSH", "jobs", "x"});
+  mark(audit::MARK_HONEST_BAD, last_);
+  one_.receive("CLIENT SETNAME worker\nBLPOP jobs 0\n");
+  one_.complete(answer(one_.advance().value()));
+  const Connection::Request pop = one_.advance().value();
+  const PoppedElements popped = PoppedElements::in(answer(pop), pop.pop.value()).value();
+  EXPECT_EQ(say(other_, "DEL jobs\n"), Label::kNotAffected);
+  EXPECT_TRUE(popped.check_result(answer({true, popped.next_request(), {}})).ok());
+  EXPECT_EQ(say(other_, "PING\n"), Label::kSuspect);
+  EXPECT_EQ(user_of(service_->graph().graph().end() - 1), "worker");
+}
+
 TEST_F(GatewayUsers, ABlockingPopDependsOnThePush) {
   run(eve_, {"RPUSH", "jobs", "x"});
   mark(audit::MARK_HONEST_BAD, last_);
-  EXPECT_EQ(say(one_, "BLPOP jobs 0\n"), Label::kSuspect);
+  say(one_, "BLPOP jobs 0\n");  // This only reads whether the key exists.
+  EXPECT_EQ(say(one_, ""), Label::kSuspect);
 }
 
 TEST_F(GatewayUsers, RequestsOfAGatewayThatHasNotSeenTheStartAreSentAgainAndTracked) {

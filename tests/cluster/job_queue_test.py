@@ -96,7 +96,6 @@ class JobQueue(MessageCase):
         return self.wait_equal()[0, 0].updates
 
     def test_idle_waiters_do_not_poll(self):
-        """Each attempt to pop is an update."""
         waiters = {f"idle:{number}".encode(): self.connect(1) for number in range(20)}
         for key, waiter in waiters.items():
             waiter.send([("BLPOP", key, 0)])

@@ -45,7 +45,6 @@ class MessageCase(ClusterCase):
     def expect_refusal(self, redis, command, pattern="^NOPERM"):
         self.expect_error(redis.pipeline([command.split()])[0], pattern)
 
-    def expect_end(self, subscriber, pattern):
-        """The subscriber's next reply is this error, and its last."""
-        self.expect_error(subscriber.receive(1)[0], pattern)
+    def expect_end(self, subscriber):
+        """The gateway closes the connection without a further reply."""
         self.assertRaises(ConnectionError, subscriber.receive, 1)

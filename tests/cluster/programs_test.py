@@ -6,8 +6,10 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 import unittest
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 import limits
@@ -23,6 +25,7 @@ def kill_with_children(process):
 
 class Programs(MessageCase):
     local = "pbft"
+    topology = ("shape = true", 'wide_latency = "1ms"')
 
     @classmethod
     def setUpClass(cls):
@@ -69,6 +72,62 @@ class Programs(MessageCase):
         """Celery alternates SUBSCRIBE and UNSUBSCRIBE, and waits for no confirmation. It misses a
         result if that connection falls behind the tasks."""
         self.use_celery("workflows")
+
+    def enqueue_notes(self, first, end):
+        self.expect_pass(sys.executable, "-c", "from celery_tasks import note\n"
+                         f"for n in range({first}, {end}): note.delay(n)\nprint('passed')")
+        self.expect_pass("ruby", "-r", "./sidekiq_jobs.rb", "-e",
+                         f"({first}...{end}).each {{ |n| Note.perform_async(n) }}; puts 'passed'")
+
+    def notes(self, program):
+        file = self.project / f"{program}.notes"
+        return sorted(map(int, file.read_text().split())) if file.exists() else []
+
+    def test_workers_lose_no_job_while_their_site_is_cut_off_for_three_minutes(self):
+        start_celery = partial(self.spawn, self.far, sys.executable, "-m", "celery",
+                               "--app=celery_tasks", "worker")
+        self.enqueue_notes(0, 100)
+        sidekiq, celery = self.spawn(self.far, "sidekiq", "-r", "./sidekiq_jobs.rb"), start_celery()
+        wait_for("both have begun", lambda: self.notes("sidekiq") and self.notes("celery"))
+        self.cluster.cut(2)
+        self.addCleanup(self.cluster.cut, 2, heal=True)
+        self.enqueue_notes(100, 300)
+        time.sleep(180)
+        self.cluster.cut(2, heal=True)
+        wait_for("Sidekiq has run all jobs", lambda: len(self.notes("sidekiq")) >= 300, 2 * PATIENCE_S)
+        self.assertEqual(self.notes("sidekiq"), list(range(300)))
+        self.expect_clean_end(sidekiq)
+
+        # Celery may exit when a write fails, and its supervisor starts it again. It delivers the
+        # jobs that it held when they are an hour old, so the test makes them older.
+        celery.terminate()
+        celery.wait(PATIENCE_S)
+        redis = self.connect(2)
+        for tag in redis.command("ZRANGE", "unacked_index", 0, -1):
+            redis.command("ZADD", "unacked_index", 1, tag)
+        redis.command("DEL", "unacked_mutex")
+        celery = start_celery()
+        wait_for("Celery has run all jobs", lambda: len(set(self.notes("celery"))) == 300, 2 * PATIENCE_S)
+        self.expect_clean_end(celery)
+
+    def test_a_subscriber_of_node_redis_survives_its_disconnection(self):
+        self.cluster.set_rule("--user", "ann", "on >secret &* +@all")
+        self.login(2, "ann", "secret")
+        url = self.far.replace("//", "//ann:secret@")
+        subscriber = self.spawn(url, "node", "subscriber.js")
+        self.wait_subscribers(0, "news", 1)
+        self.cluster.set_rule("--user", "ann", "off")
+        log = self.cluster.logs / "gateway-chennai.log"
+        wait_for("the gateway closes the connection", lambda: "has been revoked" in log.read_text())
+        self.cluster.set_rule("--user", "ann", "on")
+        publisher = self.connect()
+
+        def has_ended():
+            publisher.command("PUBLISH", "news", "again")
+            return subscriber.poll() is not None
+
+        wait_for("it has subscribed again", has_ended)
+        self.assertEqual(subscriber.returncode, 7)
 
     def test_bee_queue(self):
         self.expect_pass("node", "bee_queue.js", self.near, self.far)

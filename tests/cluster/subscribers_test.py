@@ -14,7 +14,7 @@ class Subscribers(MessageCase):
     timeouts = ('view_change = "1s"', 'client_retry = "1s"', 'link = "500ms"')
     clients = ("doomed",)
 
-    def test_one_that_falls_behind_the_log_is_told(self):
+    def test_one_that_falls_behind_the_log_is_disconnected(self):
         self.cluster.maxmemory("--message-log", "4KiB")
         self.addCleanup(self.cluster.maxmemory, "--message-log", "64MiB")
         publisher = self.connect(0)
@@ -31,7 +31,8 @@ class Subscribers(MessageCase):
         self.cluster.cut(2, heal=True)
         self.wait_equal()
         self.cluster.signal_process("gateway-chennai", signal.SIGCONT)
-        self.expect_end(far, "^LOST ")
+        self.expect_end(far)
+        self.assertIn("fallen behind the message log", (self.cluster.logs / "gateway-chennai.log").read_text())
         again = self.subscribe(self.connect(2), "news")
         publisher.command("PUBLISH", "news", "after")
         for subscriber in (near, again):

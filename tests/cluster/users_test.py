@@ -23,6 +23,13 @@ class Users(MessageCase):
         for command in ("GET other", "SET other 1", "PUBLISH other 1", "SUBSCRIBE other"):
             self.expect_refusal(redis, command, "^NOPERM this user")
 
+    def expect_revoked(self, redis, command, name):
+        """A connection whose login is void is closed, unless the servers refuse its command first."""
+        try:
+            self.expect_refusal(redis, command)
+        except ConnectionError:
+            self.assertIn(name, ("disabled", "renewed", "deleted"))
+
     def test_a_user_logs_in_at_every_site(self):
         self.connect().command("SET", "other", "value")
         self.add_user("ann")
@@ -48,10 +55,10 @@ class Users(MessageCase):
                     self.cluster.set_rule("--user", name, words)
                 else:
                     self.cluster.run_as("operator", "acl delete", "--user", name)
-                self.expect_refusal(writer, f"SET {name}:key after")
+                self.expect_revoked(writer, f"SET {name}:key after", name)
                 self.assertEqual(publisher.command("PUBLISH", channel, "after"), 1)
-                self.expect_end(subscriber, "^NOPERM")
-                self.expect_refusal(reader, f"GET {name}:key")
+                self.expect_end(subscriber)
+                self.expect_revoked(reader, f"GET {name}:key", name)
                 self.assertEqual(publisher.command("GET", f"{name}:key"), b"before")
                 for text in ("before", "after"):
                     self.expect_message(bystander, channel, text)

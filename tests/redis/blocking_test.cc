@@ -4,12 +4,14 @@
 #include <list>
 
 #include "differential_pair.h"
+#include "service/kv/command_table.h"
 #include "twin_fixture.h"
 
 namespace steward::test {
 namespace {
 
 // Counts the attempts of a gateway, and can hold back their answers or lose a page of the log.
+// An attempt ends with a read that finds no key, or with an ordered pop.
 struct ObservedBackend final : connect::Backend {
   explicit ObservedBackend(connect::Backend& backend) : inner(backend) {}
 
@@ -20,8 +22,14 @@ struct ObservedBackend final : connect::Backend {
       kv::MessagesRequest messages;
       messages.ParseFromString(request.messages());
       changes += messages.registration().changes_size();
+    }
+    const auto blocks = [](const kv::Command& one) {
+      return kv::find_command(one.args(0))->blocks;
+    };
+    if (std::ranges::none_of(request.commands(), blocks)) {
       return inner.submit(std::move(payload), packed, std::move(done));
     }
+    ++pops;
     inner.submit(std::move(payload), packed, [this, done](const Result<connect::Answer>& answer) {
       if (holds_next.exchange(false)) {
         release = [done, answer](bool is_known) {
@@ -35,17 +43,22 @@ struct ObservedBackend final : connect::Backend {
     });
   }
   void query(Bytes payload, bool packed, Sequence least, Callback done) override {
-    inner.query(std::move(payload), packed, least, [this, done](Result<connect::Answer> answer) {
-      kv::Response response;
-      response.ParseFromString(answer->result);
-      if (response.has_messages() && loses_page.exchange(false)) {
-        kv::MessagesResponse lost;
-        lost.mutable_page()->set_is_lost(true);
-        response.set_messages(lost.SerializeAsString());
-        answer->result = response.SerializeAsString();
-      }
-      done(std::move(answer));
-    });
+    kv::Request request;
+    request.ParseFromString(payload);
+    const bool is_of_pop = request.login() == kv::key_only_login();
+    inner.query(std::move(payload), packed, least,
+                [this, done, is_of_pop](Result<connect::Answer> answer) {
+                  kv::Response response;
+                  response.ParseFromString(answer->result);
+                  if (response.has_messages() && loses_page.exchange(false)) {
+                    kv::MessagesResponse lost;
+                    lost.mutable_page()->set_is_lost(true);
+                    response.set_messages(lost.SerializeAsString());
+                    answer->result = response.SerializeAsString();
+                  }
+                  done(std::move(answer));
+                  if (is_of_pop && response.values(0).integer() == 0) ++attempts;
+                });
   }
   void await_signal(wire::SignalWait wait, Callback done) override {
     inner.await_signal(wait, std::move(done));
@@ -56,6 +69,7 @@ struct ObservedBackend final : connect::Backend {
 
   connect::Backend& inner;
   std::atomic<int> attempts = 0;
+  std::atomic<int> pops = 0;
   std::atomic<int> changes = 0;  // of subscriptions
   std::atomic<bool> holds_next = false;
   std::atomic<bool> loses_page = false;
@@ -104,9 +118,11 @@ TEST_F(Blocking, TimeoutsErrorsAndTransactionsAreAsInRedis) {
   one.redis.say("CONFIG SET hz 500");
   for (const char* hello : {"HELLO 2", "HELLO 3"}) {
     one.expect_same(hello);
-    for (const char* form : {"BLPOP a b @", "BRPOP a s @", "BLMOVE a s LEFT RIGHT @",
-                             "BRPOPLPUSH a b @", "BLMPOP @ 2 a a LEFT", "BZPOPMIN a @",
-                             "BZPOPMAX a b @", "BZMPOP @ 1 a MAX COUNT 2", "BLMPOP @ 9 a LEFT"}) {
+    for (const char* form :
+         {"BLPOP a b @", "BRPOP a s @", "BLMOVE a s LEFT RIGHT @", "BRPOPLPUSH a b @",
+          "BLMPOP @ 2 a a LEFT", "BZPOPMIN a @", "BZPOPMAX a b @", "BZMPOP @ 1 a MAX COUNT 2",
+          "BLMPOP @ 9 a LEFT", "BLMOVE a b LEFT UP @", "BZMPOP @ 1 a LEFT",
+          "BLMPOP @ 1 a LEFT COUNT 0", "BLMPOP @ 1 a LEFT COUNT", "BLMPOP @ 0 LEFT COUNT 1"}) {
       const auto with = [form](const char* timeout) {
         std::string line = form;
         return line.replace(line.find('@'), 1, timeout) + "\n";
@@ -155,7 +171,7 @@ TEST_F(Blocking, EarlierRepliesLeaveAndLaterCommandsWait) {
   expect_next(one, encode({"q", "x"}) + ":3\r\n");
 }
 
-TEST_F(Blocking, AWorkerCostsOneSubscriptionAndTwoAttemptsForEachJob) {
+TEST_F(Blocking, AWorkerCostsOneSubscriptionAndOnePopForEachJob) {
   RawClient& one = waiter("BRPOP q 0", 2);
   for (int job = 1; job <= 5; ++job) {
     client().say("LPUSH q x");
@@ -164,6 +180,85 @@ TEST_F(Blocking, AWorkerCostsOneSubscriptionAndTwoAttemptsForEachJob) {
     await_attempts(2 + 2 * job);
   }
   EXPECT_EQ(observed_.changes, 1);
+  EXPECT_EQ(observed_.pops, 5);
+}
+
+TEST_F(Blocking, IdleWorkersOrderNoPops) {
+  set_rule("ann", "on nopass ~* +@blocking +get");
+  for (const Bytes reads : {"local", "linearizable"}) {
+    RawClient one(second_->port());
+    one.say("CONFIG SET steward-read " + reads + "\nAUTH ann x");
+    EXPECT_EQ(
+        one.say("GET a\nBRPOP a b 0.01\nBZMPOP 0.01 1 a MIN COUNT 2\nBLMOVE a b LEFT LEFT 0.01"),
+        "$-1\r\n*-1\r\n*-1\r\n*-1\r\n");
+  }
+  EXPECT_EQ(observed_.pops, 0);
+}
+
+TEST_F(Blocking, TheElementOfAClientThatHasGoneReachesTheNextWaiter) {
+  set_rule("ann", "on nopass ~q +blpop");
+  waiter("AUTH ann x\nBLPOP q 0", 2);
+  RawClient& next = waiter("AUTH ann x\nBLPOP q 0", 1);
+  observed_.holds_next = true;
+  const int before = observed_.attempts;
+  client().say("RPUSH q x");
+  await_attempts(before + 1);
+  waiters_.pop_front();
+  on_gateway_thread([this] { observed_.release(true); });
+  EXPECT_EQ(next.say(""), "+OK\r\n" + encode({"q", "x"}));
+  EXPECT_EQ(client().say("LLEN q"), ":0\r\n");
+}
+
+TEST_F(Blocking, OnlyAPlainPopIsUndone) {
+  client().say("RPUSH q a b c d");
+  for (const char* lines : {"BLMOVE q taken LEFT LEFT 0", "MULTI\nBLPOP q 0\nEXEC", "BLPOP q 0"}) {
+    observed_.holds_next = true;
+    waiter(lines, 1);
+    waiters_.clear();
+    on_gateway_thread([this] { observed_.release(true); });
+  }
+  await([this] { return client().say("LRANGE q 0 -1") == encode({"c", "d"}); });
+}
+
+TEST_F(Blocking, AClientThatOnlyStopsSendingGetsItsElement) {
+  client().say("RPUSH q x");
+  observed_.holds_next = true;
+  RawClient& one = waiter("BLPOP q 0", 1);
+  one.stop_sending();
+  on_gateway_thread([this] { observed_.release(true); });
+  EXPECT_EQ(one.receive_all(), encode({"q", "x"}));
+  EXPECT_EQ(client().say("LLEN q"), ":0\r\n");
+}
+
+TEST_F(Blocking, AClientThatGivesUpDuringTheReadPopsNothing) {
+  client().say("RPUSH q x");
+  RawClient one(second_->port());
+  on_gateway_thread([this] { backend_.withhold_answers(false, true); });
+  one.send("BLPOP q 1\n");
+  await([this] {
+    return static_cast<bool>(has(RawClient(second_->port()).say("CLIENT LIST"), "cmd=blpop"));
+  });
+  std::this_thread::sleep_for(1s);
+  one.stop_sending();
+  on_gateway_thread([this] { backend_.withhold_answers(false, false); });
+  EXPECT_EQ(one.receive_all(), "");
+  EXPECT_EQ(observed_.pops, 0);
+}
+
+TEST_F(Blocking, AStoppingGatewayReturnsWhatArrivesAfterTheDeadline) {
+  gateway::GatewayOptions hasty = options();
+  hasty.request_deadline = 1ms;
+  on_gateway_thread(
+      [&] { second_ = gateway::Gateway::listen(context_, hasty, observed_).value(); });
+  client().say("RPUSH q x");
+  observed_.holds_next = true;
+  EXPECT_TRUE(has(waiter("BLPOP q 0", 1).say(""), "-UNKNOWN "));
+  std::atomic<bool> has_stopped = false;
+  on_gateway_thread([&] { second_->stop(60s, [&] { has_stopped = true; }); });
+  EXPECT_FALSE(has_stopped);
+  on_gateway_thread([this] { observed_.release(true); });
+  await([&] { return has_stopped.load(); });
+  EXPECT_EQ(client().say("LRANGE q 0 -1"), encode({"x"}));
 }
 
 TEST_F(Blocking, AClosedConnectionPopsNothing) {
@@ -243,7 +338,7 @@ TEST_F(Blocking, RevocationEndsTheWait) {
   set_rule("ann", "resetkeys");
   EXPECT_TRUE(has(ann.say(""), "-NOPERM this user has no permissions to access one of the keys"));
   set_rule("bob", "off");
-  EXPECT_TRUE(has(bob.receive_all(), "-NOPERM this user or its password has been revoked"));
+  EXPECT_EQ(bob.receive_all(), "+OK\r\n");
   client().say("RPUSH q x");
   expect_next(eve, "+OK\r\n" + encode({"q", "x"}));
 }

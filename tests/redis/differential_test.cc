@@ -104,7 +104,12 @@ TEST_F(Differential, RandomPipelines) {
     pair.expect_equal(encode({"hello", protocol}));
     for (int round = 0; round < 400; ++round) {
       Bytes pipeline;
-      for (auto i = random_() % 40 + 1; i > 0; --i) pipeline += encode(command());
+      for (auto i = random_() % 40 + 1; i > 0; --i) {
+        const Words words = command();
+        pipeline += encode(words);
+        // Unlike Redis, Steward keeps a connection from the keys after a refused SELECT.
+        if (words[0] == "select") pipeline += encode({"select", "0"});
+      }
       pair.expect_equal(pipeline);
       if (HasFatalFailure()) return;
     }
@@ -124,6 +129,7 @@ TEST_F(Differential, ConnectionCommands) {
                                           "SELECT -1",
                                           "SELECT 9999999999",
                                           "SELECT 9999999999999999999",
+                                          "SELECT 0",
                                           "QUIET",
                                           "HELLO",
                                           "HELLO 3",
@@ -431,7 +437,12 @@ TEST_F(Differential, BrokenProtocolGetsTheSameError) {
 TEST_F(Differential, DamagedPipelines) {
   for (int round = 0; round < 400; ++round) {
     Bytes stream;
-    for (auto i = random_() % 6 + 1; i > 0; --i) stream += encode(command());
+    for (auto i = random_() % 6 + 1; i > 0; --i) {
+      Words words = command();
+      // After a refused SELECT the two differ on purpose, so it ends the pipeline.
+      if (words[0] == "select" && i > 1) words[0] = "echo";
+      stream += encode(words);
+    }
     for (auto i = random_() % 3 + 1; i > 0; --i) {
       static const std::string kBytes = "*$\r\n019-ax \"'";
       stream[random_() % stream.size()] = kBytes[random_() % kBytes.size()];

@@ -77,9 +77,8 @@ class Messages : public TwinTest {
       all += message;
     }
     const Bytes received = slow.receive_all();
-    const std::size_t end = received.find("v\r\n-LOST ");
-    ASSERT_NE(end, Bytes::npos);
-    EXPECT_TRUE(all.starts_with(received.substr(0, end + 3)));
+    EXPECT_TRUE(all.starts_with(received) && received.ends_with("v\r\n"));
+    EXPECT_LT(received.size(), all.size());
     EXPECT_TRUE(
         has(publisher.say("INFO"), "dropped_subscribers:1\r\nsteward_queued_message_bytes:0\r"));
     EXPECT_TRUE(has(publisher.say("INFO"), "connected_clients:2\r"));

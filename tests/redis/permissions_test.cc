@@ -113,10 +113,10 @@ TEST_F(Acl, ARevocationReachesOpenConnections) {
   EXPECT_TRUE(has(idle.say("AUTH ann one\nCLIENT INFO"), " user=ann "));
   listener.say("AUTH ann one\nSUBSCRIBE a");
   set_rule("ann", "resetchannels >two");
-  EXPECT_TRUE(listener.receive_all().starts_with("-NOPERM "));
+  EXPECT_EQ(listener.receive_all(), "");
   EXPECT_EQ(idle.say("PING"), "+PONG\r\n");
   set_rule("ann", "resetpass >two");
-  EXPECT_TRUE(idle.receive_all().starts_with("-NOPERM "));
+  EXPECT_EQ(idle.receive_all(), "");
   EXPECT_TRUE(has(anonymous.say("INFO"), "connected_clients:1\r"));
   EXPECT_TRUE(has(anonymous.say("AUTH ann one"), "-WRONGPASS"));
   set_rule("default", "off");
@@ -180,7 +180,24 @@ TEST_F(AclAtStart, ALoginWaitsForTheRules) {
   EXPECT_EQ(one.say("ACL WHOAMI"), "+OK\r\n$3\r\nann\r\n");
 }
 
-TEST_F(AclAtStart, TheWaitIsBounded) {
+TEST_F(AclAtStart, ASettingWaitsForServersThatStartLater) {
+  RawClient one = client();
+  one.send("CONFIG SET steward-read linearizable\n");
+  std::this_thread::sleep_for(5500ms);
+  on_gateway_thread([this] { backend_.withhold_rules(false); });
+  EXPECT_EQ(one.say(""), "+OK\r\n");
+}
+
+class AclWithoutCluster : public AclAtStart {
+ protected:
+  gateway::GatewayOptions options() override {
+    gateway::GatewayOptions hasty = AclAtStart::options();
+    hasty.request_deadline = 1ms;
+    return hasty;
+  }
+};
+
+TEST_F(AclWithoutCluster, TheWaitEndsAtTheDeadlineOfRequests) {
   const Bytes error = gateway::error_line(gateway::kRulesUnknown);
   EXPECT_EQ(client().say("AUTH ann one\nCLIENT LIST\nPING"), error + error + "+PONG\r\n");
 }

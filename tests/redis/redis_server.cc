@@ -77,6 +77,8 @@ Bytes RawClient::receive(std::size_t size, BytesView mark) {
 Bytes RawClient::receive_all() { return receive(std::numeric_limits<std::size_t>::max(), ""); }
 
 // An unknown command has the same reply for every user and in every mode.
+void RawClient::stop_sending() const { ::shutdown(socket_, SHUT_WR); }
+
 Bytes RawClient::say(const std::string& lines) {
   constexpr BytesView kEnd = "-ERR unknown command 'over', with args beginning with: \r\n";
   send(lines + "\nover\n");

@@ -23,6 +23,7 @@ class RawClient {
   bool connected() const { return socket_ >= 0; }
   // False when the other side is gone.
   bool send(BytesView bytes);
+  void stop_sending() const;
   // Reads at least `size` bytes and until they end with `mark`, or to the end of the stream.
   Bytes receive(std::size_t size, BytesView mark);
   Bytes receive_all();  // to the end of the stream

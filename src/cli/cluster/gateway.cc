@@ -16,6 +16,7 @@
 #include "client/cluster_options.h"
 #include "client/connect/cluster_backend.h"
 #include "common/log.h"
+#include "config/units.h"
 #include "gateway/event_loop.h"
 #include "process/backend.h"
 #include "process/daemon.h"
@@ -23,6 +24,7 @@
 #include "process/monitoring.h"
 #include "process/options.h"
 #include "process/supervisor.h"
+#include "service/messages/topic_limits.h"
 #include "steward/cluster_config.h"
 #include "wire/windows.h"
 
@@ -39,6 +41,8 @@ struct GatewayFlags {
   std::optional<std::uint16_t> port;
   bool linearizable = false;
   bool unnamed_apart = false;
+  bool any_database = false;
+  std::string subscriber_timeout = "off";
   gateway::AccessFiles access;
   process::LogFlags log;
   std::string http;
@@ -51,6 +55,34 @@ std::string conditions(const gateway::AccessFiles& access) {
   if (!access.tls.authority.empty()) needed.emplace_back("a certificate");
   if (!access.passwords.empty()) needed.emplace_back("a password");
   return needed.empty() ? "" : fmt::format("; they need {}", fmt::join(needed, " and "));
+}
+
+Result<gateway::GatewayOptions> gateway_options(const GatewayFlags& flags,
+                                                const ClusterConfig& cluster,
+                                                const SiteConfig& site, SiteId id) {
+  if (!flags.port && site.gateway_port == 0) {
+    return bad_input("site " + site.name + " has no gateway_port in the cluster file: give --port");
+  }
+  gateway::GatewayOptions listen;
+  listen.servers = client::servers_for(cluster, id).size();
+  listen.window_scale = wire::window_scale(cluster);
+  listen.host = flags.host.empty() ? site.gateway_host : flags.host;
+  listen.port = flags.port.value_or(site.gateway_port);
+  listen.linearizable_reads = flags.linearizable;
+  listen.accountability = cluster.accountability.enabled;
+  listen.unnamed_apart = flags.unnamed_apart;
+  listen.access = flags.access;
+  listen.may_be_open = cluster.open_gateways;
+  listen.any_database = flags.any_database;
+  if (flags.subscriber_timeout == "off") return listen;
+  const auto timeout = config::parse_duration(flags.subscriber_timeout);
+  if (!timeout || *timeout < 2 * kv::kRenewalPeriod) {
+    return bad_input(
+        "--subscriber-timeout takes off, or a time of at least 10s such as 30s, because "
+        "subscriptions are confirmed only every 5 s");
+  }
+  listen.subscriber_timeout = *timeout;
+  return listen;
 }
 
 int run(const GatewayFlags& flags) {
@@ -66,10 +98,8 @@ int run(const GatewayFlags& flags) {
   if (!found) return process::report(found.error());
   const ClusterConfig* config = &own->config();
   const SiteConfig& site = found->listed;
-  if (!flags.port && site.gateway_port == 0) {
-    return process::report(
-        bad_input("site " + site.name + " has no gateway_port in the cluster file: give --port"));
-  }
+  const auto listen = gateway_options(flags, *config, site, found->id);
+  if (!listen) return process::report(listen.error());
   const Status logging = process::open_log(flags.log, "gateway " + site.name);
   if (!logging) return process::report(logging.error());
   boost::asio::io_context context;
@@ -80,6 +110,7 @@ int run(const GatewayFlags& flags) {
                                     chain.current().number));
   };
   auto options = process::backend_of(*own, found->id);
+  options.extra_requests = gateway::Gateway::kExtraRequests;
   options.on_new_epoch = [&describe,
                           next = std::move(options.on_new_epoch)](const epochs::Chain& chain) {
     describe(chain);
@@ -93,17 +124,7 @@ int run(const GatewayFlags& flags) {
   };
   auto backend = connect::ClusterBackend::open(context, std::move(options));
   if (!backend) return process::report(backend.error());
-  gateway::GatewayOptions listen;
-  listen.servers = client::servers_for(*config, found->id).size();
-  listen.window_scale = wire::window_scale(*config);
-  listen.host = flags.host.empty() ? site.gateway_host : flags.host;
-  listen.port = flags.port.value_or(site.gateway_port);
-  listen.linearizable_reads = flags.linearizable;
-  listen.accountability = config->accountability.enabled;
-  listen.unnamed_apart = flags.unnamed_apart;
-  listen.access = flags.access;
-  listen.may_be_open = config->open_gateways;
-  auto gateway = gateway::Gateway::listen(context, listen, **backend);
+  auto gateway = gateway::Gateway::listen(context, *listen, **backend);
   if (!gateway) return process::report(gateway.error());
   addresses = (*gateway)->addresses();
   describe(own->chain);
@@ -186,6 +207,15 @@ void add_gateway(process::Verb app, int& exit_code) {
                 "In the Accountability Graph, treat each connection without a name as\n"
                 "a separate user. Do not use this with connection pools, where a\n"
                 "program reads on one connection and writes on another");
+  verb.add_flag("--any-database", flags->any_database,
+                "Treat every database that a client selects as database 0, which is\n"
+                "the only one. They then share their keys, and FLUSHDB erases all")
+      .envname("STEWARD_ANY_DATABASE");
+  verb.add_option("--subscriber-timeout", flags->subscriber_timeout,
+                  "Disconnect subscribers when the cluster has not confirmed their\n"
+                  "subscriptions for this time, such as 30s, so that they can move to\n"
+                  "another site. With off, they wait until the site is reconnected")
+      .envname("STEWARD_SUBSCRIBER_TIMEOUT");
   add_access_options(verb, flags->access);
   process::add_http_option(verb, flags->http);
   process::add_log_options(verb, flags->log);

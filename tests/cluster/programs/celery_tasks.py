@@ -18,6 +18,12 @@ def total(numbers):
     return sum(numbers)
 
 
+@app.task
+def note(number):
+    with open("celery.notes", "a") as notes:
+        print(number, file=notes)
+
+
 @app.task(bind=True)
 def reluctant(task):
     if task.request.retries < 2:

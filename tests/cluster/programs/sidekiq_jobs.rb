@@ -12,6 +12,15 @@ class Square
   end
 end
 
+class Note
+  include Sidekiq::Worker
+
+  def perform(number)
+    File.write('sidekiq.notes', "#{number}\n", mode: 'a')
+    sleep 2 if number < 100 # These keep the worker busy.
+  end
+end
+
 class Broken
   include Sidekiq::Worker
   sidekiq_options retry: 1
