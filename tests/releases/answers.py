@@ -1,11 +1,13 @@
 """The questions that are put to a release when a fixture is made, and to today's program when the
-fixture is opened. None of them changes the state."""
+fixture is opened. Only a watch changes the state."""
 
 import hashlib
 import json
+import subprocess
 from typing import Any, Optional
 
-from release_cluster import Json, ReleaseCluster, ReplyError, ServerId, connect, wait_for
+from release_cluster import (PATIENCE_S, Json, Redis, ReleaseCluster, ReplyError, ServerId, connect,
+                             wait_for)
 
 # Keys that begin with this are written by a test after it has opened a fixture.
 LOAD_PREFIX = "load:"
@@ -19,6 +21,9 @@ SCRIPT_DIGEST = hashlib.sha1(SCRIPT.encode()).hexdigest()
 # Keys with a deadline begin with this. The deadlines are in the year 2200.
 LEASE_PREFIX = "lease:"
 FAR_FUTURE_MS = 7_258_118_400_000
+# Fixtures of cluster version 8 and later have a watch of this prefix, and users with this password.
+WATCHED_PREFIX = "watched:"
+PASSWORD = "this password protects nothing"
 
 
 def state(reports: dict[ServerId, Json]) -> Json:
@@ -43,6 +48,21 @@ def summary(value: bytes) -> str:
     return f"{len(value)} bytes with SHA-256 {hashlib.sha256(value).hexdigest()}"
 
 
+def collection(redis: Redis, key: bytes) -> bytes:
+    """The type and the members of a key that holds no string."""
+    kind = redis.command("TYPE", key)
+    if kind == b"hash":
+        flat = redis.command("HGETALL", key)
+        members = sorted(zip(flat[::2], flat[1::2]))
+    elif kind == b"set":
+        members = sorted(redis.command("SMEMBERS", key))
+    elif kind == b"list":
+        members = redis.command("LRANGE", key, 0, -1)
+    else:
+        members = redis.command("ZRANGE", key, 0, -1, "WITHSCORES")
+    return b"%s %a" % (kind, members)
+
+
 def values(cluster: ReleaseCluster, site: int, database: str = "0") -> dict[str, str]:
     """Every key and its value as one site answers, except those of a test's load. The reader has
     a name of its own and never writes, so what it reads taints no update."""
@@ -62,7 +82,8 @@ def values(cluster: ReleaseCluster, site: int, database: str = "0") -> dict[str,
         found: dict[str, str] = {}
         for first in range(0, len(keys), 50):
             some = keys[first:first + 50]
-            found.update(zip(map(repr, some), map(summary, redis.command("MGET", *some))))
+            for key, value in zip(some, redis.command("MGET", *some)):
+                found[repr(key)] = summary(collection(redis, key) if value is None else value)
         return found
 
 
@@ -70,6 +91,23 @@ def deadlines(cluster: ReleaseCluster, site: int) -> dict[str, int]:
     with connect(cluster.gateway_ports[site], "inspector") as redis:
         return {key.decode(): redis.command("PEXPIRETIME", key)
                 for key in redis.command("KEYS", f"{LEASE_PREFIX}*")}
+
+
+def permissions(cluster: ReleaseCluster) -> list[str]:
+    """What the users and the first gateway's key may do. An error is reduced to its first word."""
+    commands = [("STRLEN", "largest"), ("AUTH", "ann", "wrong"), ("AUTH", "revoked", PASSWORD),
+                ("AUTH", "ann", PASSWORD), ("GET", "row:0:1"), ("GET", "largest"),
+                ("SET", "row:0:1", "refused")]
+    with connect(cluster.gateway_ports[0], "inspector") as redis:
+        replies = [redis.pipeline([command])[0] for command in commands]
+    return [str(one).split()[0] if isinstance(one, ReplyError) else repr(one) for one in replies]
+
+
+def watch(cluster: ReleaseCluster, program: str, *position: str) -> list[str]:
+    """Runs program_8f00321.cc. It prints the position of a new watch, or the changes after one."""
+    return subprocess.check_output(
+        [program, cluster.file, cluster.folder("client-operator"), WATCHED_PREFIX, *position],
+        text=True, timeout=PATIENCE_S).splitlines()
 
 
 def history(cluster: ReleaseCluster) -> Json:

@@ -10,11 +10,13 @@ program that is not released, and never to make a failing test pass.
 import argparse
 import json
 import shutil
+import signal
 import tempfile
 from pathlib import Path
 from typing import Any, Callable
 
 import answers
+from installation import Installation
 from release_cluster import (FIXTURES, Json, ReleaseCluster, ReplyError, connect, free_ports,
                              wait_for)
 
@@ -70,7 +72,7 @@ def use_every_command(port: int, prefix: str) -> None:
 
 
 def write_leases(port: int, name: str) -> None:
-    """Sets deadlines in several ways. One of them passes, and one is removed."""
+    """Sets deadlines in several ways. One of them is removed."""
     def key(suffix: str) -> str:
         return f"{answers.LEASE_PREFIX}{name}:{suffix}"
 
@@ -82,12 +84,73 @@ def write_leases(port: int, name: str) -> None:
             ("SET", key("old name"), "moved"), ("PEXPIREAT", key("old name"), later + 1),
             ("RENAME", key("old name"), key("renamed")),
             ("SET", key("kept"), "for good", "PXAT", later), ("PERSIST", key("kept")),
-            ("EVALSHA", answers.SCRIPT_DIGEST, 2, key("scripted"), "script runs", name, later + 2),
-            ("SET", key("passed"), "gone", "PX", 200)])
+            ("EVALSHA", answers.SCRIPT_DIGEST, 2, key("scripted"), "script runs", name, later + 2)])
     if any(isinstance(one, ReplyError) for one in replies):
         raise RuntimeError(f"no command should fail: {replies}")
+
+
+def let_a_deadline_pass(port: int) -> None:
+    """No server may miss this, because it would report its clock while it catches up."""
+    key = f"{answers.LEASE_PREFIX}passed"
     with connect(port, "inspector") as redis:
-        wait_for("the deadline passes", lambda: redis.command("GET", key("passed")) is None)
+        keys = redis.command("DBSIZE")
+        run(port, "clerk", ("SET", key, "gone", "PX", 200))
+        wait_for("the key is removed", lambda: redis.command("DBSIZE") == keys)
+
+
+def write_collections(port: int, name: str, members: int) -> None:
+    """Fills a collection of each type, and then changes it at its ends and in its middle."""
+    fields, tags, jobs, scores = (f"{name}:{key}" for key in ("fields", "tags", "jobs", "scores"))
+    words = [f"member {number}" for number in range(members)]
+    pairs = [part for number, word in enumerate(words) for part in (number / 4, word)]
+    lease = f"{answers.LEASE_PREFIX}{name}:hash"
+    with connect(port, "clerk") as redis:
+        replies = redis.pipeline([
+            ("HSET", fields, *pairs, "large", large(name, 20_000)), ("HDEL", fields, 0.25),
+            ("HINCRBY", fields, "count", 7), ("SADD", tags, *words, ""), ("SPOP", tags),
+            ("RPUSH", jobs, *words), ("LPUSH", jobs, b"\0\xff"), ("LREM", jobs, 1, words[2]),
+            ("LMOVE", jobs, f"{jobs}:taken", "RIGHT", "LEFT"),
+            ("ZADD", scores, *pairs, "inf", "last"), ("ZINCRBY", scores, 0.1, words[3]),
+            ("ZPOPMIN", scores), ("RENAME", scores, f"{scores}:renamed"),
+            ("SADD", f"{name}:deleted", *words), ("DEL", f"{name}:deleted"),
+            ("HSET", lease, "holder", name), ("PEXPIREAT", lease, answers.FAR_FUTURE_MS)])
+    if any(isinstance(one, ReplyError) for one in replies):
+        raise RuntimeError(f"no command should fail: {replies}")
+
+
+def write_permissions(cluster: ReleaseCluster) -> None:
+    password = cluster.directory / "password.txt"
+    password.touch(0o600)
+    password.write_text(answers.PASSWORD + "\n")
+    for user in "ann", "revoked":
+        cluster.run_as("operator", "acl set", "--user", user, "--password-file", str(password),
+                       "--", "on", "%R~row:*", "&news", "+@all")
+    cluster.set_rule("--key", "gateway-amsterdam", "~* &* +@all -strlen")
+
+
+def write_messages(port: int, name: str) -> None:
+    """Causes a published message, changes of watched keys, and a keyspace notification."""
+    key = answers.WATCHED_PREFIX + name
+    run(port, "clerk", ("PUBLISH", "news", name), ("SET", key, name), ("DEL", key),
+        ("HSET", f"{key}:hash", "field", name))
+
+
+def leave_followers(cluster: ReleaseCluster, watcher: str) -> str:
+    """Leaves a watch and a crashed gateway's subscriptions in the state, and returns the watch's
+    position. Both must lapse, because servers order clock reports while a follower is live."""
+    [position] = answers.watch(cluster, watcher)
+    port, crashing = cluster.gateway_ports[0], free_ports(1)[0]
+    cluster.start_gateway_of("intruder", 0, crashing)
+    with connect(crashing, "listener") as redis:
+        redis.send([("PSUBSCRIBE", "news", f"__keyspace@0__:{answers.WATCHED_PREFIX}*")])
+        redis.receive(2)
+        write_messages(port, "early")
+        if [message[-1] for message in redis.receive(2)] != [b"early", b"hset"]:
+            raise RuntimeError("the subscriber has not received its messages")
+        cluster.stop_gateway_of("intruder", signal.SIGKILL)
+    with connect(port, "inspector") as redis:
+        wait_for("the later follower lapses", lambda: redis.command("PUBSUB", "NUMPAT") == 0)
+    return position
 
 
 def change_configuration(cluster: ReleaseCluster) -> None:
@@ -177,8 +240,9 @@ def write_above_checkpoint(cluster: ReleaseCluster, write: Callable[[str], None]
     raise RuntimeError("a checkpoint was taken during every attempt to write above the last one")
 
 
-def write_state(cluster: ReleaseCluster, kind: str, rules: int) -> list[str]:
-    """Returns the keys whose history is worth explaining."""
+def write_state(cluster: ReleaseCluster, kind: str, record: Json, watcher: str) -> list[str]:
+    """Records the position of the watch, and returns the keys whose history is worth explaining."""
+    rules = record["rules"]
     accountable = kind == "accountability"
     fill(cluster)
     if rules >= 3:
@@ -187,13 +251,25 @@ def write_state(cluster: ReleaseCluster, kind: str, rules: int) -> list[str]:
         cluster.scripts("--allow", answers.SCRIPT_DIGEST)
         run(cluster.gateway_ports[0], "clerk", ("SCRIPT", "LOAD", answers.SCRIPT))
         write_leases(cluster.gateway_ports[0], "early")
+    if rules >= 8:
+        write_collections(cluster.gateway_ports[-1], "early", 1000)
+        write_permissions(cluster)
+        run(cluster.gateway_ports[0], "clerk", ("CONFIG", "SET", "notify-keyspace-events", "Kh"))
     if kind == "epochs":
         change_configuration(cluster)
     if kind == "composed":
         cluster.refresh_keys(SCHEMES.index("bls12-381"))
     keys = fill_account(cluster, rules) if accountable else []
-    while not all(stable_checkpoints(cluster)):
+    if rules >= 8:
+        # An adoption would end the watch, so this follows the account.
+        record["watch_position"] = leave_followers(cluster, watcher)
+    earlier = stable_checkpoints(cluster)
+    while any(now == then for now, then in zip(stable_checkpoints(cluster), earlier)):
         run(cluster.gateway_ports[0], "clerk", *[("INCR", "padding")] * 8)
+    if rules >= 7:
+        let_a_deadline_pass(cluster.gateway_ports[0])
+        write_leases(cluster.gateway_ports[0], "later")
+        cluster.wait_equal()
     # One server crashes here, so its log is shorter than the others.
     cluster.kill_server(len(cluster.sites) - 1, 3)
 
@@ -203,11 +279,19 @@ def write_state(cluster: ReleaseCluster, kind: str, rules: int) -> list[str]:
             ("SET", f"{name}:large", large(name, 100_000)))
         if rules >= 7:
             write_leases(cluster.gateway_ports[0], name)
+        if rules >= 8:
+            write_collections(cluster.gateway_ports[0], name, 5)
+            write_messages(cluster.gateway_ports[0], name)
+            cluster.set_rule("--user", "revoked", "off")
         if accountable:
             keys.extend(incident(cluster, name))
             cluster.graph("regenerate")
 
     write_above_checkpoint(cluster, write_tail)
+    if rules >= 8:
+        run(cluster.gateway_ports[0], "clerk", ("SET", f"{answers.WATCHED_PREFIX}end", "reached"))
+        if accountable:
+            cluster.graph("regenerate")
     return keys
 
 
@@ -226,25 +310,51 @@ def start(steward: str, directory: Path, kind: str) -> ReleaseCluster:
     return cluster
 
 
+def write_and_ask(cluster: ReleaseCluster, kind: str, watcher: str) -> Json:
+    """Writes the state, and returns the release's answers about it."""
+    status = cluster.health()[1]
+    rules = status["servers"][0].get("rules", 0)
+    record: Json = {"rules": rules, "status_fields": sorted(answers.field_names(status))}
+    keys = write_state(cluster, kind, record, watcher)
+    if rules >= 8:
+        record["permissions"] = answers.permissions(cluster)
+        record["acl"] = cluster.ask("acl list")
+    record["values"] = answers.values(cluster, 0)
+    if kind == "accountability":
+        record["account"] = answers.account(cluster, keys)
+        record["clean_values"] = answers.values(cluster, 0, "clean")
+    if kind == "epochs":
+        record["history"] = answers.history(cluster)
+    if rules >= 7:
+        record["deadlines"] = answers.deadlines(cluster, 0)
+    return record
+
+
+def watched_changes(cluster: ReleaseCluster, watcher: str, position: str) -> list[str]:
+    """A watch changes the state, so the stopped cluster runs on a copy of its data meanwhile."""
+    data = cluster.directory / "data"
+    original = data.rename(cluster.directory / "original")
+    shutil.copytree(original, data)
+    try:
+        cluster.start_servers()
+        cluster.wait_connected()
+        return answers.watch(cluster, watcher, position)
+    finally:
+        cluster.stop()
+        shutil.rmtree(data)
+        original.rename(data)
+
+
 def make(steward: str, kind: str, archive: Path) -> None:
     with tempfile.TemporaryDirectory(prefix="steward-fixture-") as directory:
         cluster = start(steward, Path(directory), kind)
         try:
             cluster.wait_connected()
             cluster.start_gateways()
-            status = cluster.health()[1]
-            rules = status["servers"][0].get("rules", 0)
-            keys = write_state(cluster, kind, rules)
-            record: Json = {"rules": rules, "status_fields": sorted(answers.field_names(status)),
-                            "values": answers.values(cluster, 0)}
-            if kind == "accountability":
-                record["account"] = answers.account(cluster, keys)
-                record["clean_values"] = answers.values(cluster, 0, "clean")
-            if kind == "epochs":
-                record["history"] = answers.history(cluster)
-            if rules >= 7:
-                record["deadlines"] = answers.deadlines(cluster, 0)
-            if rules >= 7 and kind in WITH_SNAPSHOT:
+            watcher = "" if cluster.reports()[0, 0].get("rules", 0) < 8 else (
+                Installation.of_program(steward).compile("program_8f00321", directory))
+            record = write_and_ask(cluster, kind, watcher)
+            if record["rules"] >= 7 and kind in WITH_SNAPSHOT:
                 cluster.run_as("operator", "backup", "--snapshot", f"{directory}/snapshot")
             reports = cluster.wait_equal()
             record["state"] = answers.state(reports)
@@ -254,6 +364,8 @@ def make(steward: str, kind: str, archive: Path) -> None:
                 for (site, server), one in reports.items()}
         finally:
             cluster.stop()
+        if watcher:
+            record["changes"] = watched_changes(cluster, watcher, record["watch_position"])
         cluster.pack(archive, record)
     print(f"{archive}: {len(record['values'])} keys, {archive.stat().st_size} bytes")
 

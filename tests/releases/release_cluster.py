@@ -102,10 +102,10 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
 
         wait_for(f"the gateway of {client} listens", listens)
 
-    def stop_gateway_of(self, client: str) -> int:
+    def stop_gateway_of(self, client: str, how: signal.Signals = signal.SIGTERM) -> int:
         """Returns the exit code."""
         self._expected_dead.add(client)
-        self._signal(self._processes[client], signal.SIGTERM)
+        self._signal(self._processes[client], how)
         return self._processes[client].wait(timeout=PATIENCE_S)
 
     def reports(self) -> dict[ServerId, Json]:

@@ -14,52 +14,40 @@ import re
 import subprocess
 import tempfile
 import unittest
-from pathlib import Path
 
-from release_cluster import (PATIENCE_S, ROOT, ClusterError, ReleaseCluster, Writer, connect,
+from installation import RELEASE, Installation
+from release_cluster import (PATIENCE_S, ClusterError, ReleaseCluster, Writer, connect,
                              free_ports, new_address, wait_for)
 
-RELEASE = os.environ.get("RELEASE", "201b8b6")
+IS_BEFORE_0_4 = RELEASE in ("0e40f3d", "201b8b6")
 # The counters of messages that a server could not verify or parse. Other counters tell of ordinary
 # events, such as a message that came twice or a queue that was full.
 REFUSAL = re.compile(r"^rejected\.(?!.*too many bytes waiting)|malformed|bad batch|unknown word"
                      r"|unexpected message|another composition|own state differs")
 # An empty server cannot know the cluster's version, so it asks. Release 0.2 refuses that question.
 UNKNOWN_MESSAGE = "rejected.server frame: a message that has no place in its kind, or not here"
+NEEDS_NEWER_RELEASE = "install a newer release"
 JOBS = [b"job %d" % number for number in range(1000)]  # They fill several nodes of a list.
 
 
 class Version:
     """The program of one version, and library_client.cc compiled against its library."""
 
-    def __init__(self, name, steward, headers, libraries):
+    def __init__(self, name, installation):
         self.name = name
-        self.steward = str(steward)
-        self.libraries = str(libraries)
+        self.steward = str(installation.steward)
+        self.libraries = str(installation.libraries)
         directory = unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="steward-test-"))
-        self.library_client = str(Path(directory) / "library_client")
-        subprocess.run(["g++", "-std=c++20", "-pthread", f"-I{headers}",
-                        Path(__file__).with_name("library_client.cc"), "-o", self.library_client,
-                        f"-L{libraries}", f"-Wl,--enable-new-dtags,-rpath,{libraries}",
-                        "-lsteward"], check=True)
+        self.library_client = installation.compile("library_client", directory)
 
-    @classmethod
-    def of_program(cls, name, steward):
-        steward = Path(steward).resolve()
-        if steward.parent.name == "bin":
-            prefix = steward.parents[1]
-            return cls(name, steward, prefix / "include", prefix / "lib")
-        build = steward.parents[2]
-        return cls(name, steward, build / "include", build / "src" / "library")
+    def number(self):
+        return subprocess.check_output([self.steward, "--version"], text=True).split()[1]
 
 
 def setUpModule():
     global OLD, NEW
-    NEW = Version.of_program("new", os.environ["STEWARD"])
-    prefix = os.environ.get("STEWARD_RELEASE") or subprocess.run(
-        [ROOT / "tools" / "build-release", RELEASE], stdout=subprocess.PIPE, text=True,
-        check=True).stdout.strip()
-    OLD = Version.of_program("old", Path(prefix) / "bin" / "steward")
+    NEW = Version("new", Installation.of_program(os.environ["STEWARD"]))
+    OLD = Version("old", Installation.of_release())
 
 
 class SlowWriter(Writer):
@@ -227,6 +215,24 @@ class RollingUpgrade:
             for words in ("RPUSH", "jobs", "early"), ("BLPOP", "jobs", 0), ("HGETALL", "settings"):
                 self.assertIn("steward rules --raise", str(redis.pipeline([words])[0]))
 
+    def use_version_8(self, phase):
+        """Messages, jobs and access rules pass between an old gateway and a new one, both ways."""
+        self.cluster.set_rule("--user", phase, f"on nopass ~{phase}:* &{phase} +@all")
+        ports = self.cluster.gateway_ports[0], self.new_gateway_port
+        for sending, receiving in ports, reversed(ports):
+            with connect(sending) as sender, connect(receiving) as receiver:
+                wait_for("the user can log in",
+                         lambda: sender.pipeline([("AUTH", phase, "any")]) == [b"OK"])
+                self.assertRegex(str(sender.pipeline([("SET", "other", 1)])[0]), "^NOPERM")
+                receiver.send([("BLPOP", f"{phase}:queue", 0)])
+                sender.command("RPUSH", f"{phase}:queue", "job")
+                self.assertEqual(receiver.receive(1)[0][-1], b"job")
+                receiver.command("SUBSCRIBE", phase)
+                sender.command("PUBLISH", phase, "news")
+                self.assertEqual(receiver.receive(1)[0][-1], b"news")
+                keys = sender.command("KEYS", "*:gateway0:count")
+                self.assertEqual(keys, [f"{phase}:gateway0:count".encode()])
+
     def use_collections(self):
         """Both new gateways were started before the raise. The one of site 2 is old."""
         ports = self.cluster.gateway_ports
@@ -248,7 +254,10 @@ class RollingUpgrade:
                 self.replace_server(site, server, wipe=(site, server) == (1, 0))
         if self.marks_before_raise:
             self.mark_a_user("mixed")
-        self.check_collections_are_refused()
+        if self.cluster.reports()[0, 0]["rules"] < 8:
+            self.check_collections_are_refused()
+        else:
+            self.use_version_8("mixed")
         self.stop_and_check()
 
         # The operator's program, a gateway and the other servers follow. Then the rules are raised.
@@ -267,6 +276,8 @@ class RollingUpgrade:
         self.replace_gateway(2, OLD)
         self.mark_a_user("raised")
         self.use_collections()
+        if not IS_BEFORE_0_4:
+            self.use_version_8("raised")
         self.stop_and_check()
 
         # Clients of 0.2 do not learn of the change, and go on with the three servers that remain.
@@ -389,19 +400,31 @@ class OldClientsFollowChanges(unittest.TestCase):
     def check_releases_in_status(self, new_servers):
         """The release's `status` has accepted the new field by now."""
         self.cluster.steward = NEW.steward
-        number = subprocess.check_output([NEW.steward, "--version"], text=True).split()[1]
+        old = None if IS_BEFORE_0_4 else OLD.number()
         table = self.cluster.run_as("operator", "status").splitlines()[1:]
         for (_, server), report in self.cluster.reports().items():
-            self.assertEqual(report["release"], number if server in new_servers else None)
+            self.assertEqual(report["release"], NEW.number() if server in new_servers else old)
             self.assertEqual(table[server].split()[-1], report["release"] or "<0.4")
 
     def check_old_operator_is_refused(self):
-        """Its change does not name the raised version."""
+        """A change by 0.3 does not name the raised version, and later releases draft none."""
         self.cluster.steward = OLD.steward
-        with self.assertRaisesRegex(ClusterError, "refuses a change for cluster version 7"):
+        refusal = "refuses a change for cluster version 7" if IS_BEFORE_0_4 else NEEDS_NEWER_RELEASE
+        with self.assertRaisesRegex(ClusterError, refusal):
             self.cluster.change("cluster set", "timeouts.client_retry=3s", "--timeout=1")
         self.cluster.steward = NEW.steward
-        self.cluster.ask("cluster withdraw")
+        if IS_BEFORE_0_4:
+            self.cluster.ask("cluster withdraw")
+
+    def check_old_server_refuses_to_start(self, words):
+        self.assertEqual(self.cluster.stop_server(0, 0), 0)
+        old = subprocess.run(
+            [OLD.steward, "server", "--cluster", self.cluster.file, "--keys", self.cluster.keys,
+             "--site=0", "--server=0", "--data", self.cluster.directory / "empty"],
+            capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertEqual(old.returncode, 3)
+        self.assertIn(words, old.stderr)
+        self.cluster.start_member(0, 0, NEW.steward)
 
     def check_old_server_stays_out(self):
         """No mark keeps it off an empty disk, and it accepts the chain."""
@@ -429,7 +452,10 @@ class OldClientsFollowChanges(unittest.TestCase):
         self.cluster.raise_rules()
         self.check_old_operator_is_refused()
         self.replace((1, 2, 3))
-        self.check_old_server_stays_out()
+        if IS_BEFORE_0_4:
+            self.check_old_server_stays_out()
+        else:
+            self.check_old_server_refuses_to_start(NEEDS_NEWER_RELEASE)
         self.check_writes(epoch=4)
 
     def test_after_a_raise_with_trusted_nodes(self):
@@ -443,14 +469,8 @@ class OldClientsFollowChanges(unittest.TestCase):
 
     def test_in_a_cluster_that_began_at_the_newest_version(self):
         self.start(NEW, "pbft")
-        self.assertEqual(self.cluster.stop_server(0, 0), 0)
-        old = subprocess.run(
-            [OLD.steward, "server", "--cluster", self.cluster.file, "--keys", self.cluster.keys,
-             "--site=0", "--server=0", "--data", self.cluster.directory / "empty"],
-            capture_output=True, text=True, timeout=PATIENCE_S)
-        self.assertEqual(old.returncode, 3)
-        self.assertIn('"steward server key 3"', old.stderr)
-        self.cluster.start_member(0, 0, NEW.steward)
+        self.check_old_server_refuses_to_start(
+            '"steward server key 3"' if IS_BEFORE_0_4 else NEEDS_NEWER_RELEASE)
         self.cluster.wait_connected()
         self.replace((1, 2, 3))
         self.check_writes(epoch=3)

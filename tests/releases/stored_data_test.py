@@ -4,6 +4,8 @@ after a restart. A snapshot that the release took is restored into a new cluster
 
   STEWARD=PROGRAM FIXTURE=0e40f3d-steward python3 stored_data_test.py StoredData
   STEWARD=PROGRAM FIXTURE=201b8b6-epochs python3 stored_data_test.py Snapshot
+
+For the data of 0.4 and later, WATCHER names program_8f00321, compiled against today's library.
 """
 
 import json
@@ -16,7 +18,7 @@ import unittest
 from pathlib import Path
 
 import answers
-from release_cluster import FIXTURES, ReleaseCluster, ReplyError, Writer, connect
+from release_cluster import FIXTURES, ClusterError, ReleaseCluster, ReplyError, Writer, connect
 
 # From these rules on, what a user writes after reading a tainted value is labelled "exposed".
 EXPOSURE_RULES = 6
@@ -56,6 +58,8 @@ class FixtureCase(unittest.TestCase):
             self.assertEqual(answers.values(self.cluster, site), self.record["values"])
             if "deadlines" in self.record:
                 self.assertEqual(answers.deadlines(self.cluster, site), self.record["deadlines"])
+        if "permissions" in self.record:
+            self.assertEqual(answers.permissions(self.cluster), self.record["permissions"])
 
     def check_script(self):
         """The script is still loaded, and still the only one that is allowed. This writes."""
@@ -89,6 +93,12 @@ class Snapshot(FixtureCase):
             for figure in "corrupt", "suspect", "exposed", "marks":
                 self.assertEqual(now[figure], then[figure], figure)
         self.check_script()
+
+    def test_a_later_format_is_called_newer(self):
+        manifest = self.cluster.directory / "snapshot" / "manifest.json"
+        manifest.write_text(manifest.read_text().replace("snapshot-1", "snapshot-99"))
+        with self.assertRaisesRegex(ClusterError, "has a newer format"):
+            self.cluster.run_as("operator", "backup", "--verify", str(manifest.parent))
 
 
 class StoredData(FixtureCase):
@@ -128,6 +138,18 @@ class StoredData(FixtureCase):
         if "account" in self.record:
             self.assert_same(self.account(), self.record["account"])
             self.assertEqual(answers.values(self.cluster, 0, "clean"), self.record["clean_values"])
+        if "acl" in self.record:
+            self.assert_same(self.cluster.ask("acl list"), self.record["acl"])
+
+    def check_messages(self):
+        """The release's watch resumes from the stored log, and notifications are still on."""
+        changes = answers.watch(self.cluster, os.environ["WATCHER"], self.record["watch_position"])
+        self.assertEqual(changes, self.record["changes"])
+        key, ports = f"{answers.LOAD_PREFIX}notified", self.cluster.gateway_ports
+        with connect(ports[0], "listener") as listener, connect(ports[-1], "notifier") as redis:
+            listener.command("SUBSCRIBE", f"__keyspace@0__:{key}")
+            redis.command("HSET", key, "field", 1)
+            self.assertEqual(listener.receive(1)[0][-1], b"hset")
 
     def check_after_raise(self, writers):
         self.check_values()
@@ -196,6 +218,8 @@ class StoredData(FixtureCase):
         self.cluster.stop()
         self.start(state)
         self.check_after_raise(writers)
+        if "changes" in self.record:
+            self.check_messages()
         if "account" in self.record:
             self.check_repair()
             self.cluster.wait_equal()
