@@ -4,8 +4,9 @@
 //
 // It keeps the worst case for each step of script_shapes.h and mutates those. Commands run in a
 // store in memory, whose keys all have deadlines. The exit code is 1 if a script has taken over
-// 100 ms without touching a key, or over a second otherwise. Commands are cheap for their time,
-// because a script has to hold 10,000 of them.
+// 100 ms of processor time without touching a key, or over three seconds otherwise. Commands are
+// cheap for their time, because a script keeps the room that cluster version 7 gave it, such as
+// 21,000 deletions (service/kv/script_room_test.cc).
 
 #include <fmt/core.h>
 
@@ -36,7 +37,7 @@ namespace steward::script {
 namespace {
 
 constexpr double kLongestScriptMs = 100;
-constexpr double kLongestWithKeysMs = 1000;
+constexpr double kLongestWithKeysMs = 3000;
 constexpr std::size_t kMostArgumentBytes = 2 << 20;
 
 struct Piece {

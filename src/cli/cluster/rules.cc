@@ -110,6 +110,25 @@ Status finish_move(SiteClient& client, const SiteClientOptions& options,
   }
 }
 
+// A raise cannot be undone, so the operator learns beforehand what it takes away. The figures come
+// from service/kv/script_room_test.cc.
+void warn_of_losses(const std::map<ServerId, wire::ClientMessage>& statuses) {
+  const auto loses_room = [](const auto& status) {
+    const Rules rules(status.second.status_reply().rules());
+    return rules.has(Feature::kScripts) && !rules.has(Feature::kCountedScriptWork);
+  };
+  if (std::ranges::none_of(statuses, loses_room)) return;
+  process::remark(
+      "warning: the raise cannot be undone, and leaves less room for some work in Lua scripts.\n"
+      "Ordinary commands keep their room. Of what fits into one script now, there remains about:\n"
+      "  a sixth    for converting fractions to text\n"
+      "  a third    for powers (200,000), concatenation and string patterns\n"
+      "  a half     for reading numbers from text, and table.insert\n"
+      "  over 70%   for other work on tables and strings, and catching errors\n"
+      "Try scripts that do such work over 10,000 times in one call on a new cluster first.\n"
+      "See \"Room for scripts\" in the manual's page changing.md.\n");
+}
+
 int show(const OperatorOptions& connection, const ClusterConfig& config) {
   const auto heard = ask_status(connection, config);
   if (!heard) return process::report(heard.error());
@@ -121,6 +140,7 @@ int show(const OperatorOptions& connection, const ClusterConfig& config) {
     fmt::print("{} of {} servers follow rules {}; the newest are {}\n", count,
                all_servers(config).size(), rules, kNewestRules);
   }
+  warn_of_losses(heard->answers);
   return process::kExitOk;
 }
 
@@ -134,6 +154,7 @@ int run(const RulesFlags& flags) {
   if (!own) return process::report(own.error());
   auto client = SiteClient::open(flags.client);
   if (!client) return process::report(client.error());
+  if (const auto heard = ask_status(connection, *config)) warn_of_losses(heard->answers);
   if (const Status ready = make_all_ready(connection, *config); !ready)
     return process::report(ready.error());
   const auto rules = (*client)->raise_rules(kNewestRules, (*own)->chain.current().id());
@@ -158,7 +179,8 @@ void add_rules(process::Verb app, int& exit_code) {
       "The cluster version selects the rules by which servers compute the replicated\n"
       "state. A release that changes those rules adds a new cluster version. A cluster\n"
       "keeps its version until an operator raises it, which requires that all servers\n"
-      "are running the new release. Older releases cannot open the data afterwards.");
+      "are running the new release. Older releases cannot open the data afterwards.\n"
+      "Run the command without --raise first: it names any limit that the raise tightens.");
   add_site_client_options(verb, flags->client);
   verb.add_flag("--raise", flags->raise,
                 "Raise the cluster version to the newest that this release supports,\n"

@@ -101,7 +101,7 @@ TEST_F(OwnTime, HundredsOfScriptsCanWaitInOneBatch) {
 TEST_F(OwnTime, AScriptBeginsNoCommandThatItCannotPayFor) {
   const Bytes source =
       "local t = {} for i = 1, 6000 do t[i] = 'live' end "
-      "redis.call('exists', unpack(t)) redis.call('del', 's', unpack(t))";
+      "for i = 1, 3.5e6 do end redis.call('del', 's', unpack(t))";
   const Response response = send(request_of({{"eval", source, "0"}}));
   ASSERT_EQ(response.stop(), STOP_NONE);
   EXPECT_TRUE(response.values(0).error().starts_with("ERR script exceeds its limit"));

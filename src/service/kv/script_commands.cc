@@ -32,6 +32,7 @@ using End = script::Outcome::End;
 constexpr std::size_t kMostReplyBytesInScript = 4 << 20;
 constexpr std::uint64_t kPricePerWrite = 1024;
 // These two are part of Feature::kCountedScriptWork. APPEND rewrites the last chunk of a value.
+// Feature::kOrdinaryScriptPrices waives both, except for the keys of commands on collections.
 constexpr std::uint64_t kPricePerFurtherKey = 2048;
 constexpr std::uint64_t kLargestRewrittenBytes = 8192;
 
@@ -138,6 +139,8 @@ class ScriptCommands {
   // The interpreter has charged for one key, and for the bytes of the arguments.
   std::uint64_t price_of_keys(const CommandSpec& spec, const Command& command) const {
     if (!setting_.rules.has(Feature::kCountedScriptWork)) return 0;
+    const bool is_on_collections = spec.on_collections != nullptr;
+    if (setting_.rules.has(Feature::kOrdinaryScriptPrices) && !is_on_collections) return 0;
     if (spec.name == "append") {
       const std::uint64_t length = map_.length(command.args(1)).value_or(0);
       return 2 * std::min(length, kLargestRewrittenBytes);

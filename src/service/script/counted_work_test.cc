@@ -33,7 +33,7 @@ class CountedWork : public testing::Test {
       for (const Bytes& key : listed_) reply.elements.push_back({Reply::Kind::kBulk, key});
       return reply;
     };
-    return interpreter_.run(Rules::newest(), source, keys, views, commands);
+    return interpreter_.run(rules_, source, keys, views, commands);
   }
 
   // What a step adds to a script that runs it once, after the setup.
@@ -45,6 +45,7 @@ class CountedWork : public testing::Test {
     return twice.work - once.work;
   }
 
+  Rules rules_ = Rules::newest();
   Interpreter interpreter_;
   std::vector<Bytes> listed_;
 };
@@ -124,7 +125,8 @@ TEST_F(CountedWork, OneStepPaysForEachThingThatItWalks) {
            {"r = ('').find('', s)", text, 320'000},
            {"r = s:upper()", text, 160'000},
            {"r = ('%.99f'):format(1e308)", "", 1600},
-           {"r = x ^ x", "local x = 0.3", 8192},
+           {"r = x ^ x", "local x = 0.3", 100},
+           {"r = x ^ 23", "local x = 10", 16384},
            {"r = math.fmod(1e300, 1e-300)", "", 7000},
            {"pcall(f)",
             "local function f() if r then " + repeated("r=-r ", 5000) + "end r=(r+1).x end",
@@ -133,6 +135,23 @@ TEST_F(CountedWork, OneStepPaysForEachThingThatItWalks) {
             "local function f(n) ('a'):gsub('.', function() f(n > 0 and n - 1) end) end", 200'000},
        }) {
     EXPECT_GE(price_of(row.step, row.setup), row.least) << row.step;
+  }
+}
+
+// 10^23 lies exactly between two doubles, and 10^-320 is subnormal.
+TEST_F(CountedWork, NoPowerCostsMoreThanInVersion8) {
+  const auto saving_of = [this](BytesView step) {
+    rules_ = Rules(8);
+    const std::uint64_t before = price_of(step, "local x = 10");
+    rules_ = Rules::newest();
+    return before - price_of(step, "local x = 10");
+  };
+  for (const char* step : {"r = x ^ 2", "r = x ^ 23", "r = x ^ -320", "r = (-x) ^ 0.3"}) {
+    EXPECT_EQ(saving_of(step), 0U) << step;
+  }
+  for (const char* step :
+       {"r = x ^ 0.3", "r = math.pow(x, -3)", "r = x ^ -1e6", "r = 0 ^ (1 / x)"}) {
+    EXPECT_EQ(saving_of(step), 16'320U) << step;
   }
 }
 

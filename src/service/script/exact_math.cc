@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "common/probe.h"
+#include "service/script/fixed_point_power.h"
 #include "service/script/lua_hooks.h"
 
 namespace steward::script {
@@ -20,6 +21,7 @@ constexpr std::int64_t kPricePerRounding = 256;
 constexpr std::int64_t kPricePerFunction = 8192;
 constexpr std::int64_t kPricePerSlowFunction = 16'384;
 constexpr std::int64_t kPricePerQuotientBit = 4;
+constexpr std::int64_t kPricePerFixedPointPower = 64;
 
 using Limits = std::numeric_limits<double>;
 
@@ -120,6 +122,14 @@ double exact_power(double base, double exponent) {
   hooks::count(kPricePerSimpleResult);
   if (const auto simple = simple_power(base, exponent)) return *simple;
   probe<"script computed a power in software">();
+  // A failed attempt is free, so that no power costs more than it does without the feature.
+  if (hooks::host.has_ordinary_prices) {
+    if (const auto power = fixed_point_power(base, exponent)) {
+      probe<"script computed a power in fixed point">();
+      hooks::count(kPricePerFixedPointPower);
+      return *power;
+    }
+  }
   hooks::count(kPricePerSlowFunction);
   return Registers::of_thread().compute(mpfr_pow, base, exponent);
 }

@@ -21,7 +21,7 @@ class Scripts : public testing::TestWithParam<std::uint32_t> {
   };
 };
 
-INSTANTIATE_TEST_SUITE_P(Version, Scripts, testing::Values(7U, kNewestRules),
+INSTANTIATE_TEST_SUITE_P(Version, Scripts, testing::Values(7U, 8U, kNewestRules),
                          testing::PrintToStringParamName());
 
 TEST_P(Scripts, NothingEscapesTheLimits) {

@@ -33,6 +33,7 @@ struct Host {
   std::int64_t work_left = std::numeric_limits<std::int64_t>::max();
   bool counts_work = false;
   bool has_exact_numbers = false;
+  bool has_ordinary_prices = false;  // Feature::kOrdinaryScriptPrices
 };
 inline constinit thread_local Host host;
 

@@ -42,7 +42,8 @@ bool is_string(std::string_view block) {
 Meter::Meter(std::span<char> memory, std::uint64_t most_work, Rules rules)
     : memory_(memory), most_work_(most_work), counts_work_(rules.has(Feature::kCountedScriptWork)) {
   hooks::host = {.counts_work = counts_work_,
-                 .has_exact_numbers = rules.has(Feature::kExactScriptNumbers)};
+                 .has_exact_numbers = rules.has(Feature::kExactScriptNumbers),
+                 .has_ordinary_prices = rules.has(Feature::kOrdinaryScriptPrices)};
   if (counts_work_) hooks::host.work_left = static_cast<std::int64_t>(most_work);
 }
 

@@ -21,9 +21,26 @@ using Kind = Reply::Kind;
 
 constexpr std::uint64_t kPricePerCommand = 1024;
 constexpr std::uint64_t kPricePerElement = 128;
+// A script also pays for counted work when it builds a command and receives the reply. With
+// Feature::kOrdinaryScriptPrices, these discounts make up for that work, so that ordinary commands
+// cost no more than they do without Feature::kCountedScriptWork (kv/script_room_test.cc).
+constexpr std::uint64_t kDiscountPerCommand = 384;
+constexpr std::uint64_t kDiscountPerElement = 32;
 constexpr int kMostNesting = 32;
 constexpr std::size_t kMostErrorBytes = 1024;
 constexpr BytesView kNoResp3 = "Steward does not support RESP3 in scripts";
+
+std::uint64_t price_of_command() {
+  return kPricePerCommand - (hooks::host.has_ordinary_prices ? kDiscountPerCommand : 0);
+}
+
+std::uint64_t price_of_element() {
+  return kPricePerElement - (hooks::host.has_ordinary_prices ? kDiscountPerElement : 0);
+}
+
+std::uint64_t price_of_reply_text(BytesView text) {
+  return hooks::host.has_ordinary_prices ? text.size() / 2 : text.size();
+}
 
 Bytes on_one_line(BytesView text) {
   Bytes line(text.substr(0, text.find('\0')));
@@ -70,7 +87,7 @@ Bytes word_at(lua_State* lua, int index) {
 // NOLINTBEGIN(misc-no-recursion): replies nest, to a limited depth.
 
 void push_reply(lua_State* lua, const Reply& reply) {
-  Meter::of(lua).charge(lua, kPricePerElement + reply.text.size());
+  Meter::of(lua).charge(lua, price_of_element() + price_of_reply_text(reply.text));
   switch (reply.kind) {
     case Kind::kNull:
     case Kind::kLimit:
@@ -123,7 +140,7 @@ Reply reply_on_top(lua_State* lua, int depth) {
 
 Reply run_command(lua_State* lua) {
   Meter& meter = Meter::of(lua);
-  meter.charge(lua, kPricePerCommand);
+  meter.charge(lua, price_of_command());
   if (lua_gettop(lua) == 0) {
     return {Kind::kError, "ERR Please specify at least one argument for this redis lib call"};
   }
@@ -133,7 +150,7 @@ Reply run_command(lua_State* lua) {
       return {Kind::kError, "ERR Lua redis lib command arguments must be strings or integers"};
     }
     words.push_back(word_at(lua, i));
-    meter.charge(lua, kPricePerElement + 2 * words.back().size());
+    meter.charge(lua, price_of_element() + 2 * words.back().size());
   }
   Caller& caller = *static_cast<Caller*>(lua_touserdata(lua, lua_upvalueindex(1)));
   std::uint64_t work = 0;
