@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "accountability/archive/rocks_archive.h"
+#include "common/newer_format.h"
 #include "process/store_kind.h"
 
 namespace steward::cli {
@@ -118,6 +119,7 @@ Status ArchivedGraph::restore(const ImportProgress& progress) {
   const auto head = records_->read(process::kArchiveRecord);
   if (!head) return explained(head.error(), folder_);
   if (!*head) return end == 0 ? Status() : damaged("the record that says whose it is is lost");
+  if (Status known = check_format_is_not_newer(folder_, **head, kFormat); !known) return known;
   const std::vector<std::string> lines = split(**head);
   if (lines.size() < 2 || lines[0] != kFormat) return damaged("its first record makes no sense");
   cluster_ = lines[1];
