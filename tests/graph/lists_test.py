@@ -95,7 +95,7 @@ class Answers(ListCase):
 
 class Mentions(ListCase):
     def test_the_answer_quotes_the_line(self):
-        for name, line in ("heading-versioned.md", 1), ("heading-per-package.md", 1), ("also-affected.csv", 2):
+        for name, line in ("heading-versioned.md", 1), ("heading-per-package.md", 2), ("also-affected.csv", 2):
             answer = self.answer(LISTS / name)
             self.assertEqual(verdict(answer), DOUBT, name)
             quoted = (LISTS / name).read_text().splitlines()[line - 1]
@@ -103,7 +103,7 @@ class Mentions(ListCase):
                 "name": "tint=5.6.1", "like": "tint", "reason": f"line {line} says more than was understood: {quoted}"}])
 
     def test_whatever_an_entry_did_not_use(self):
-        self.expect(DOUBT, "# tint", "x@1 # like tint", "tint@5.6.0 # and the next", "tint 5.6.0 and its successor",
+        self.expect(DOUBT, "tint@5.6.0 # and the next", "tint 5.6.0 and its successor",
                     "Package,Version,Fixed\ntint,5.6.0,5.6.2", "Package,Version (or older)\ntint,5.6.3",
                     "Package,Version\n[tint](https://example.org),5.6.1", "<td>tint</td><td>5.6.1</td>",
                     "x@1\nhttps://example.org/package/tint/v/5.6.1", "# tint-5.6.1.tgz", "1.tint 5.6.1",
@@ -128,7 +128,7 @@ class Mentions(ListCase):
 
     def test_names_with_spaces_and_similar_names(self):
         self.take_package("Acme Tint", "5.6.1")
-        self.expect(DOUBT, "## About Acme Tint.")
+        self.expect(DOUBT, "## About Acme Tint 5.6.")
         self.take_package("node-tint", "1:5.6.1-1", purl="pkg:deb/debian/node-tint")
         self.expect(DOUBT, "## tint 5.6.1")
         self.expect(CLEAN, "x@1\n## tint 5.6.0")
@@ -157,6 +157,86 @@ class Mentions(ListCase):
         cores = "".join(f"core@2.{number}\n" for number in range(2000))
         self.assertIn("divide the list", self.ask("impact", "--list", self.write("bad", cores), code=BAD_INPUT))
         self.ask("impact", "--list", self.write("bad", "core\n" * 2000))
+
+
+class Comments(ListCase):
+    def test_prose_is_quoted_and_changes_no_label(self):
+        self.take(cyclonedx(component("shop"), [component(name) for name in ("once", "which", "table", "tint")]))
+        prose = "# This table, which we update once a day, has the bad releases."
+        answer = self.answer(f"{prose}\ntint:5.6.1\n")
+        self.assertEqual((verdict(answer), answer["possibly_affected"]), (CLEAN, []))
+        self.assertEqual((answer["list"]["comments_with_names"], answer["list"]["comments"]),
+                         (1, [{"line": 1, "text": prose}]))
+        for verb in "impact", "what-if":
+            self.assertIn(f"comments that name a package without a version: 1\n  line 1: {prose}\n",
+                          self.ask(verb, "--list", self.write("bad", prose)))
+
+    def test_numbers_that_are_not_the_version_of_the_name(self):
+        self.expect(CLEAN, "# tint", "x@1 # like tint", "x@5.6.1 # like tint", "x,1.0 # like tint, since 2025",
+                    "# Worm 2.0, tint and 500 others", "# tint 2025-09-08", "# tint, 500 others",
+                    "# We checked tint. 2.0 is next.", "# https://example.org/tint", "# Like tint\nx:5.6.1\ny 5.6.1",
+                    "# Like tint\n# Format 2.0\nx@1", "## tint\ntint@5.6.0")
+
+    def test_a_version_beside_the_name_raises_a_doubt(self):
+        self.expect(DOUBT, "# tint@5", "# tint 5.x", "# `tint` (5.6.0)", "x@1 # tint before 5.7", "# tint < 6",
+                    "# tint is affected up to 5.7", "# tint: all versions", "# All versions of tint",
+                    "# Up to 5.7 of tint", "# tint was hijacked, and 5.6.1 steals tokens")
+
+    def test_a_version_below_the_name_raises_a_doubt(self):
+        self.expect(DOUBT, "## tint\nSteals tokens\n\n- Affected: < 5.7", "## tint\nAll versions", "# tint\n# 5.6.1",
+                    "## tint\nMalware: 5.6.1", "## tint\nVersion 5.6.1", "# These are the bad releases of tint:\n5.6.1")
+
+    def test_a_header_keeps_its_meaning(self):
+        for table in ("Package,Version,Fixed\ntint,5.6.0,5.6.1", "Package,Fixed version\ntint,5.7.0",
+                      "Version;Package\n5.6.1;tint", "Package\tVersion\tCVSS\ntint\t5.6.0\t9.8",
+                      "package version fixed\ntint 5.6.0 5.6.1", "Package,Version (or older)\ntint,5.6.3",
+                      "Package,First affected version,Last affected version\ntint,5.0,5.7",
+                      "| Package | Version | Severity |\n|-|-|-|\n| tint | 5.6.0 | high |",
+                      "Scope,Name,Version\n# A remark\n\n@other,tint,5.6.1"):
+            for sign in "# ", "## ", "# Columns: ", *([] if table.startswith("|") else ["#"]):
+                with self.subTest(sign + table):
+                    self.assertEqual(self.answer(sign + table), self.answer(table))
+
+    def test_comments_from_a_spreadsheet_or_a_terminal(self):
+        self.expect(CLEAN, '"# Others, like tint, are fine",,\nx,1.0,', "\x1b[32m# Like tint\x1b[0m\nx@1")
+        self.expect(SURE, '"# Package","Fixed"\n"tint","5.7.0"')
+
+    def test_prose_is_no_header(self):
+        for prose in ("# Compromised package versions", "# Packages to upgrade", "# Packages, versions",
+                      "# package name version", "# Bad packages, of which no fixed version exists"):
+            for rows in ("tint {} 5.5.0", "tint,{}", "x@1, tint@{}", "Type,Package,Version\nnpm,tint,{}"):
+                self.expect(SURE, f"{prose}\n{rows.format('5.6.1')}")
+                self.expect(CLEAN, f"{prose}\n{rows.format('5.6.0')}")
+
+
+class FixedVersions(ListCase):
+    def test_a_fixed_version_is_not_corrupt(self):
+        for fix in ("fixed: 5.6.1", "Fixed in v5.6.1.", "**Patched versions:** >= 5.6.1", "fix: 4.9.9, 5.6.1",
+                    "upgrade to 5.6.1 or later", 'fixed_version: "5.6.1"', "Not affected: 5.6.1", "safe: tint@5.6.1",
+                    "fixed in tint 5.6.1", "fixed:5.6.1"):
+            self.expect(DOUBT, *(form.format(fix) for form in (
+                "tint 5.6.0 {}", "tint@5.6.0, {}", "tint 5.6.0\n{}", "tint < 5.6.1 ({})", "tint # {}", "tint\n  {}",
+                "- package: tint\n  affected: <5.6.1\n  {}", "Package;Version\ntint;5.6.0 {}")))
+        self.expect(DOUBT, "Package,Affected,Fixed in\ntint,<5.6.1,5.6.1", "tint\nfixed:\n - 4.9.9\n - 5.6.1",
+                    "Package: tint\nSummary: steals tokens\nFixed: 5.6.1", "tint\nSteals tokens.\nfixed: 5.6.1",
+                    "tint\nAffected versions: <5.6.1\nPatched versions: 5.6.1")
+        self.assertEqual(self.answer("tint <5.6.1\nfixed: 5.6.1")["possibly_affected"][0]["reason"],
+                         "line 2 calls this version fixed: fixed: 5.6.1")
+
+    def test_bad_versions_stay_corrupt(self):
+        self.expect(SURE, "tint 5.6.1 fixed: 5.6.2", "tint <5.7\nfixed: 5.7.0", "tint 5.6.1\nfixed: 5.6.1",
+                    "tint\nx\nfixed: 5.6.1", "tint\nfixed: x@5.6.1", "tint\nfixed: 5.6.1\ntint <5.7",
+                    "tint (not fixed in 5.6.1)", "tint 5.6.0 (fixed), 5.6.1", "x 1.0 fixed: 1.1, tint@5.6.1",
+                    "Update: tint@5.6.1", "tint\nfixed after 5.6.1", "tint\nfixed: > 5.6.1",
+                    "Package,Status,Version\ntint,fixed,5.6.1", "Package,Note,Version\ntint,fixed in 5.7,5.6.1")
+
+    def test_a_package_that_is_named_like_a_label(self):
+        self.take_package("patch", "2.7.6")
+        self.expect(SURE, "patch 2.7.6", "patch: 2.7.6", "patch:2.7.6", "patch version 2.7.6")
+        self.take_package("fixed", "1.2.3")
+        self.expect(SURE, "fixed@1.2.3", "fixed,1.2.3", "fixed:1.2.3", "fixed==1.2.3", "fixed 1.2.3")
+        self.expect(DOUBT, "fixed: 1.2.3")
+        self.expect(CLEAN, "patched: 1.2.3")
 
 
 class Doubts(ListCase):
@@ -252,7 +332,7 @@ class Products(ListCase):
         self.assertEqual([(one["name"], one["ways"]) for one in answer["products"]],
                          [(path, [[path, "web=1", "tint=5.6.1"]]), ("web=1", [["web=1", "tint=5.6.1"]])])
         self.assertEqual(answer["files"], [{"product": path, "file": path}, {"product": "web=1", "file": path}])
-        self.assertEqual(self.answer("# tint")["unknown_products"], [path, "web=1"])
+        self.assertEqual(self.answer("# tint 5.6.1")["unknown_products"], [path, "web=1"])
         self.assertIn("products that contain it: 1 of 1\n", self.ask("impact", "tint"))
 
 

@@ -146,6 +146,18 @@ Entries read_cell(const std::string& cell, std::string_view scope) {
   return all;
 }
 
+std::vector<FixedVersion> fixed_in(const std::vector<std::string>& cells,
+                                   const AdvisoryColumns& columns) {
+  std::string phrases;
+  for (std::size_t i = 0; i < std::min(cells.size(), columns.roles.size()); ++i) {
+    if (columns.roles[i] == kSafe)
+      phrases += columns.titles[i].substr(0, kMaxNameBytes) + ": " + cells[i] + ";";
+  }
+  std::vector<FixedVersion> fixed = take_fixed_versions(phrases, ' ');
+  for (FixedVersion& one : fixed) one.label.clear();
+  return fixed;
+}
+
 AdvisoryLine read_row(std::string_view line, const AdvisoryColumns& columns) {
   const auto cells = columns.cells_of(line);
   if (!cells) return {read_words(line)};
@@ -165,6 +177,7 @@ AdvisoryLine read_row(std::string_view line, const AdvisoryColumns& columns) {
     if (one.ecosystem.empty()) one.ecosystem = ecosystem_called(text(kEcosystem));
   }
   out.is_row = columns.separator != ' ' && cells->size() == columns.titles.size();
+  out.fixed = fixed_in(*cells, columns);
   out.details = text(kScope) + " " + text(kName);
   if (out.is_row) out.details += " " + text(kDetail) + " " + text(kEcosystem);
   return out;
@@ -193,6 +206,10 @@ AdvisoryLine read_entries(std::string_view text, const std::optional<AdvisoryCol
                        std::ranges::none_of(named, all.end(), &AdvisoryEntry::is_guess);
   for (AdvisoryEntry& one : all) one.is_guess |= !line.is_understood && one.is_bare();
   return line;
+}
+
+bool is_blank(std::string_view line) {
+  return !has_letter(line) && line.find_first_of(kDecimalDigits) == kNowhere;
 }
 
 }  // namespace
@@ -231,16 +248,32 @@ AdvisoryLine read_advisory_line(std::string_view line, bool begins_block,
                                 std::optional<AdvisoryColumns>& table) {
   const bool is_fence =
       line.starts_with("```") && lower(line).find_first_not_of(kLetters, 3) == kNowhere;
-  if (is_fence || (!has_letter(line) && line.find_first_of(kDecimalDigits) == kNowhere)) return {};
+  if (is_fence || is_blank(line)) return {};
   const auto header = AdvisoryColumns::of(line);
   const bool is_in_table = header && table && !begins_block && table->titles != header->titles &&
                            (table->separator != ' ' || header->separator == ' ');
   const bool is_header = header && !(header->is_weak && is_in_table);
   if (is_header) table = header;
-  AdvisoryLine out = is_header ? AdvisoryLine{.is_header = true} : read_entries(line, table);
+  std::string rest(line);
+  const std::vector<FixedVersion> fixed = take_fixed_versions(rest, table ? table->separator : ' ');
+  AdvisoryLine out{.is_header = is_header};
+  if (!is_header && !is_blank(rest)) out = read_entries(rest, table);
+  out.fixed.insert(out.fixed.end(), fixed.begin(), fixed.end());
   const bool may_be_prose = table && (table->is_weak || (is_header && is_in_table));
-  if (may_be_prose) add_guesses(line, table->has(kVersion), out);
+  if (may_be_prose) add_guesses(rest, table->has(kVersion), out);
   return out;
+}
+
+bool fits_columns(std::string_view line, const AdvisoryColumns& columns) {
+  const auto cells = columns.cells_of(line);
+  if (!cells || cells->size() < 2 || AdvisoryColumns::of(line)) return false;
+  if (columns.text_of(*cells, kPurl).find("pkg:") != kNowhere) return true;
+  const std::string name = columns.text_of(*cells, kName);
+  const std::string versions = columns.text_of(*cells, kVersion);
+  const Entries named = read_words(name);
+  return !named.empty() && has_letter(name) &&
+         std::ranges::all_of(named, &AdvisoryEntry::is_bare) &&
+         std::ranges::none_of(words_in(versions), begins_name);
 }
 
 std::vector<std::string_view> words_in(std::string_view text) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/graph/advisory_prose.h"
 #include "common/result.h"
 
 namespace steward::cli {
@@ -36,6 +37,7 @@ struct AdvisoryEntry {
 struct AdvisoryLine {
   std::vector<AdvisoryEntry> entries = {};
   std::string details = {};  // the cells that, by their titles, say nothing about versions
+  std::vector<FixedVersion> fixed = {};
   bool is_understood = true;
   bool is_header = false;
   bool is_row = false;  // It has one cell for each title of its table.
@@ -47,6 +49,8 @@ struct AdvisoryColumns {
   enum Role { kNone, kPurl, kScope, kName, kVersion, kBound, kSafe, kEcosystem, kDetail };
 
   static std::optional<AdvisoryColumns> of(std::string_view line);  // nullopt for no header
+  // A comment is a header only if it consists of short titles.
+  static std::optional<AdvisoryColumns> of_comment(std::string_view comment);
   static bool is_title(std::string_view word);
   Result<std::vector<std::string>> cells_of(std::string_view row) const;
   std::string text_of(const std::vector<std::string>& cells, Role role) const;
@@ -64,6 +68,9 @@ struct AdvisoryColumns {
 // block begins after an empty line or a comment.
 AdvisoryLine read_advisory_line(std::string_view line, bool begins_block,
                                 std::optional<AdvisoryColumns>& table);
+
+// Whether the line has a name, and no name in place of its versions, where the columns say so.
+bool fits_columns(std::string_view line, const AdvisoryColumns& columns);
 
 std::vector<std::string_view> words_in(std::string_view text);
 bool has_letter(std::string_view word);

@@ -21,6 +21,7 @@ namespace {
 using enum AdvisoryColumns::Role;
 
 constexpr std::size_t kMostTitles = 256;
+constexpr std::size_t kMostWordsOfTitle = 4;  // in a comment
 // Most words with a hyphen are packages, but these are titles.
 constexpr std::string_view kHyphenatedTitles[] = {
     "package-name", "package-version", "affected-version", "affected-versions", "version-range"};
@@ -122,6 +123,27 @@ std::optional<AdvisoryColumns> AdvisoryColumns::of(std::string_view line) {
   const bool has_plain_name = name.has("package artifact component library name");
   out.is_weak = !out.has(kPurl) && !(has_plain_name && version.has("version range"));
   return out;
+}
+
+std::optional<AdvisoryColumns> AdvisoryColumns::of_comment(std::string_view comment) {
+  const std::string quote = comment.starts_with('"') ? "\"" : "";
+  comment.remove_prefix(quote.size());
+  comment.remove_prefix(std::min(comment.size(), comment.find_first_not_of("# \t")));
+  const std::size_t colon = comment.find(": ");  // as in "Columns: Package,Version"
+  if (colon < comment.find_first_of("\t;,|")) comment = trim(comment.substr(colon + 1));
+  auto out = of(quote + std::string(comment));
+  if (!out) return {};
+  const auto is_prose = [&out](const std::string& text) {
+    const Title title(text);
+    if (out->separator != ' ') return title.words.size() > kMostWordsOfTitle;
+    return !is_title(text) && !title.has("note comment status reason description");
+  };
+  if (std::ranges::any_of(out->titles, is_prose)) return {};
+  // "Package name version" and "Bad package versions" do not describe three columns.
+  const bool is_phrase =
+      out->separator == ' ' && out->has(kVersion) &&
+      std::ranges::find(out->roles, kNone) < std::ranges::find(out->roles, kVersion);
+  return is_phrase ? std::nullopt : out;
 }
 
 // The ending may have two letters, so "fixed" is a title and "typescript" is not.

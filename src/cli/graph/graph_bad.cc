@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "accountability/import/alias.h"
@@ -60,7 +62,11 @@ bool is_in_row(std::string_view line, std::size_t at) {
   if (at == 0) return end == rest.find_first_not_of(kDecimalDigits);
   if (trim(rest.substr(0, end)).empty()) return true;
   const std::string_view gap = rest.substr(end, 2);
-  if ((gap == ", " || gap == "; ") && rest.find_first_of(kDecimalDigits) == kNowhere) return false;
+  const std::string_view before = trim(line.substr(0, at));
+  const bool is_after_number = before.find_last_of(kDecimalDigits) + 1 == before.size();
+  const bool is_remark =
+      rest.find_first_of(kDecimalDigits) == kNowhere || (is_after_number && rest.starts_with(' '));
+  if ((gap == ", " || gap == "; ") && is_remark) return false;
   return !rest.starts_with(' ') || line.find_first_of(kSeparators) < at;
 }
 
@@ -68,6 +74,10 @@ bool is_in_row(std::string_view line, std::size_t at) {
 std::string_view without_comment(std::string_view whole) {
   std::string_view line = trim(whole);
   if (line.starts_with("sep=") || (line.starts_with('#') && !is_in_row(line, 0))) return {};
+  // A spreadsheet puts quotes around a comment that has a comma, and a tool may colour it.
+  if (line.starts_with("\"# ")) return {};
+  if (line.starts_with('\x1b') && trim(with_plain_spaces(std::string(line))).starts_with("# "))
+    return {};
   const std::size_t at = line.find(" #");
   if (at != kNowhere && !is_in_row(line, at + 1)) line = trim(line.substr(0, at));
   return line.find('\t') == kNowhere ? line : std::string_view(whole.begin(), line.end());
@@ -142,8 +152,28 @@ WordSet unused_words(std::string_view line, const AdvisoryLine& read) {
   return unused;
 }
 
+// Whether the line turns to another package. Prose and lines such as "Severity: high" do not.
+bool begins_entry(std::string_view line, const AdvisoryLine& read) {
+  const auto named = std::ranges::find_if(read.entries, has_letter, &AdvisoryEntry::package);
+  const std::vector<std::string_view> words = words_in(line);
+  const auto first = std::ranges::find_if(words, has_letter);
+  if (named == read.entries.end() || first == words.end()) return false;
+  const std::string label = lower(stripped(*first));
+  if (read.is_row || label == "package" || label == "name") return true;
+  if (first->ends_with(':') || named->is_guess || AdvisoryColumns::is_title(label)) return false;
+  return named + 1 == read.entries.end() || !named->is_bare();
+}
+
 // Turns the lines of one list into marks.
 struct ListMarker {
+  // An entry that has selected all versions, and the range of `bad.marks` that it has added.
+  struct OpenEntry {
+    std::string name;
+    std::string ecosystem;
+    std::size_t begin;
+    std::size_t end;
+  };
+
   const ItemNames& names;
   Bad& bad;
   std::uint64_t work = 0;
@@ -154,6 +184,18 @@ struct ListMarker {
   std::string line = {};                     // with its comment
   WordSet numbers = {};                      // in it
   WordSet listed = {};                       // the names that its entries stand for
+  std::string_view comment = {};             // the end of `line`
+  WordSet free_numbers = {};                 // those that may belong to a name in the comment
+  bool is_heading = false;                   // The line is a comment of a few words.
+  bool is_qualified = false;                 // as in the columns by which the line was read
+  bool has_fixed = false;                    // Some line has named a fixed version.
+  std::size_t last_quoted = 0;               // the number of a line
+  // A header in a comment may be prose, so it applies only to the lines that fit it.
+  std::optional<AdvisoryColumns> commented_table = {};
+  // The packages that comments have named since the last entry, and whether a heading did.
+  std::map<std::string, bool> topics = {};
+  std::vector<OpenEntry> open_entries = {};  // A later line may name their fixed versions.
+  std::string last_label = {};               // such as "fixed:", if only versions have followed it
 
   bool may_look_up(std::string_view name) {
     const std::uint64_t alike = names.packages().count_alike(split_version(name).name);
@@ -178,7 +220,10 @@ struct ListMarker {
   void mark_entry(const AdvisoryEntry& entry) {
     const std::string name = entry.package.substr(0, 2 * kMaxNameBytes);
     if (entry.has_range() || entry.is_bare()) {
-      if (!mark(name, entry.ecosystem, entry.is_guess) || entry.is_bare()) return;
+      const std::size_t begin = bad.marks.size();
+      if (!mark(name, entry.ecosystem, entry.is_guess)) return;
+      open_entries.push_back({name, entry.ecosystem, begin, bad.marks.size()});
+      if (entry.is_bare()) return;
       return process::remark("{}: a range counts as all its versions\n", clean_name(name));
     }
     const std::string prefix = name + (parse_purl(name) ? "@" : "=");
@@ -190,6 +235,30 @@ struct ListMarker {
           names.packages().versions_between(name, entry.versions[i], entry.versions[i + 1]);
       for (const std::string& one : inner) mark(prefix + one, entry.ecosystem, true);
     }
+  }
+
+  // An entry for all versions only doubts the one that is called fixed. The marks of other entries
+  // stay, and a later entry can select that version again.
+  void spare(const OpenEntry& entry, const FixedVersion& fixed) {
+    work += 16;
+    if ((!fixed.package.empty() && fixed.package != entry.name) || !may_look_up(entry.name)) return;
+    const std::string name = entry.name + (parse_purl(entry.name) ? "@" : "=") + fixed.version;
+    const auto marks = std::span(bad.marks).subspan(entry.begin, entry.end - entry.begin);
+    for (const ItemIndex item : names.packages().find(name, entry.ecosystem)) {
+      work += marks.size();
+      if (work > kMaxListWork) return;
+      std::ranges::replace(marks, honest_bad(names.catalogue().items[item].own),
+                           names.doubt_about(item));
+      const auto reason = fmt::format("line {} calls this version fixed: ", number);
+      bad.near[item] = {clean_name(entry.name), reason + excerpt_of(line, fixed.version)};
+      done.erase({entry.name, entry.ecosystem});
+    }
+  }
+
+  void note_fixed(const FixedVersion& fixed) {
+    has_fixed = true;
+    if (work > kMaxListWork) return;
+    for (const OpenEntry& entry : open_entries) spare(entry, fixed);
   }
 
   // Doubts all items of a package, or only those whose version is among `only`. An item with a
@@ -211,8 +280,24 @@ struct ListMarker {
       add(near.item, only != nullptr ? only : &numbers);
   }
 
+  // Many English words are also packages, so a comment raises a doubt only with a version.
+  void read_comment_about(std::string_view name) {
+    if (name.size() > kMaxNameBytes || names.packages().count_alike(name) == 0 ||
+        !may_look_up(name))
+      return;
+    if (has_version_beside(name, comment)) return doubt(name, nullptr);
+    doubt(name, &free_numbers);
+    if (names.packages().versions_of(name, {}).empty()) return;
+    topics[std::string(name)] |= is_heading;
+    if (std::exchange(last_quoted, number) != number && bad.comment_count++ < kMostUnreadLines)
+      bad.comments.push_back({number, excerpt_of(line, name)});
+  }
+
+  // `name` is a view into `line`.
   void doubt_mention(std::string_view name, bool needs_version) {
-    if (!listed.contains(name)) doubt(name, needs_version ? &numbers : nullptr);
+    if (name.empty() || listed.contains(name)) return;
+    if (name.data() < comment.data()) return doubt(name, needs_version ? &numbers : nullptr);
+    needs_version ? doubt(name, &free_numbers) : read_comment_about(name);
   }
 
   // A name may be a piece of an address, a path or a file name, but keeps its npm scope.
@@ -248,6 +333,17 @@ struct ListMarker {
     }
   }
 
+  // The versions of a package may stand below a comment or a Markdown heading that names it.
+  void doubt_topics(bool has_loose_version) {
+    const bool is_comment = comment.size() == line.size();
+    const bool gives_versions = has_loose_version && !is_comment;
+    work += 16 * topics.size();
+    for (const auto& [name, is_from_heading] : topics) {
+      if (is_from_heading || gives_versions)
+        doubt(name, is_from_heading && gives_versions ? nullptr : &numbers);
+    }
+  }
+
   // "and later", "Affected 5.7" and a version that no entry used may widen the previous entries.
   // "Also 5.6.1" may be the next package, so it counts only for that version.
   void doubt_previous(const AdvisoryLine& read, const WordSet& unused) {
@@ -261,20 +357,34 @@ struct ListMarker {
         std::ranges::any_of(unused, may_be_version) || (is_label && !has_identifier);
     const bool is_entry = unused.empty() && (has_identifier || names.packages().has_name(first));
     const bool is_plain_row = read.is_row && read.is_understood && read.entries.size() == 1;
+    const bool has_own_version = !first.empty() && !is_label && !named->is_bare();
+    if (is_plain_row || (has_own_version && !named->has_colon)) topics.clear();
+    doubt_topics(widens);
     if (is_plain_row || (!widens && (is_entry || numbers.empty()))) return;
     work += 16 * previous.size();
     for (const auto& one : previous) doubt(one.package, widens ? nullptr : &numbers, one.ecosystem);
     if (widens) previous.clear();
   }
 
-  // The one rule behind the parser: if a line, comment or not, names a package of the graph and
+  // In "x@1.0.0 # removed once", the version belongs to x and not to the package "once".
+  void find_free_numbers(const AdvisoryLine& read) {
+    free_numbers = numbers;
+    if (comment.empty() || !read.is_understood) return;
+    for (const AdvisoryEntry& entry : read.entries) {
+      for (std::string_view version : entry.versions) free_numbers.erase(take_run(version));
+    }
+    free_numbers.merge(numbers_in(comment));
+  }
+
+  // The one rule behind the parser: if a line names a package of the graph outside a comment, and
   // holds anything that the package's entry did not use, then the package is possibly affected.
   void doubt_line(const AdvisoryLine& read) {
     numbers = numbers_in(line);
     listed.clear();
     const WordSet unused = unused_words(line, read);
     const WordSet in_details = numbers_in(read.details);
-    const bool is_used = unused.empty() && !(table && table->is_qualified);
+    const bool is_used = unused.empty() && !is_qualified;
+    find_free_numbers(read);
     const std::string text = lower(line);
     const bool is_mixed = text.find("npm") != kNowhere && text.find("pypi") != kNowhere;
     doubt_previous(read, unused);
@@ -293,26 +403,58 @@ struct ListMarker {
     doubt_phrases();
   }
 
+  AdvisoryLine read_line(const std::string& text, bool begins_block) {
+    if (text.empty()) {
+      auto header = AdvisoryColumns::of_comment(line);
+      if (!header) return {};
+      commented_table = std::move(header);
+      return {.is_header = true};
+    }
+    const bool is_commented = commented_table && fits_columns(text, *commented_table);
+    std::optional<AdvisoryColumns>& columns = is_commented ? commented_table : table;
+    AdvisoryLine read = read_advisory_line(text, begins_block, columns);
+    is_qualified = columns && columns->is_qualified;
+    if (read.is_header || (is_commented && bad.reading.empty())) bad.reading = columns->describe();
+    if (read.is_header) commented_table.reset();
+    return read;
+  }
+
+  void mark_entries(const AdvisoryLine& read, std::string remark) {
+    if (begins_entry(line, read)) open_entries.clear();
+    for (const AdvisoryEntry& entry : read.entries) mark_entry(entry);
+    for (const FixedVersion& fixed : read.fixed) {
+      if (!fixed.label.empty()) mark(fixed.label + "=" + fixed.version, "", true);
+      note_fixed(fixed);
+    }
+    if (has_letter(line)) last_label = line.ends_with(':') ? excerpt_of(line) : "";
+    if (!has_letter(line) && !line.empty()) remark = last_label + " " + line;
+    for (const FixedVersion& fixed : take_fixed_versions(remark, ' ')) note_fixed(fixed);
+  }
+
   // The names of clients and updates may hold anything, and so may a package's own name.
   void mark_line(std::string_view whole, const std::string& text, bool begins_block) {
     ++number;
     line = with_plain_spaces(std::string(whole));
     const bool is_plain = !names.are_of_packages() || text.starts_with("client:");
+    const std::size_t comment_bytes = whole.size() - trim(text).size();
     AdvisoryLine read;
     if (is_plain || text.starts_with("corrupt:") || text.starts_with("cleared:")) {
       if (!text.empty()) mark(text, "", false);
       if (!names.are_of_packages()) return;
       const std::size_t skipped = is_plain ? text.size() : text.find(':') + 1;
       line.erase(0, skipped);
+      open_entries.clear();
       read.entries.emplace_back(text.substr(skipped));
     } else {
-      read = read_advisory_line(with_plain_spaces(text), begins_block, table);
+      read = read_line(with_plain_spaces(text), begins_block);
       if (!text.empty() && names.packages().has_name(text)) {
         read.entries.emplace_back("name").package = text;
         read.is_understood = true;
       }
-      for (const AdvisoryEntry& entry : read.entries) mark_entry(entry);
+      mark_entries(read, line.substr(line.size() - comment_bytes));
     }
+    comment = std::string_view(line).substr(line.size() - comment_bytes);
+    is_heading = text.empty() && parts_of(comment, " \t#").size() <= kMostWordsOfPhrase;
     if (!read.is_understood && bad.unread_count++ < kMostUnreadLines)
       bad.unread.push_back({number, excerpt_of(whole)});
     doubt_line(read);
@@ -332,10 +474,10 @@ Status mark_list(const ItemNames& names, const std::string& path, Bad& bad) {
   if (marker.work > kMaxListWork)
     return Error{ErrorCode::kTooLarge, path + " lists too many versions: divide the list"};
   const bool may_be_prose = marker.table && marker.table->is_weak;
-  if (bad.listed + bad.unread_count + bad.near.size() == 0 && !may_be_prose)
+  const std::size_t findings = bad.listed + bad.unread_count + bad.comment_count + bad.near.size();
+  if (findings == 0 && !may_be_prose && !marker.has_fixed)
     return bad_input(path + " lists nothing");
-  bad.reading =
-      marker.table ? marker.table->describe() : "names, each with the versions that follow it";
+  if (bad.reading.empty()) bad.reading = "names, each with the versions that follow it";
   if (!names.are_of_packages()) bad.reading = "one mark a line";
   // Those first of which other versions are there.
   std::ranges::stable_partition(bad.absent, [](const auto& one) { return !one.versions.empty(); });

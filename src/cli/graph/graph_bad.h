@@ -50,6 +50,8 @@ struct Bad {
   std::vector<Absent> absent;  // of those that are listed
   std::vector<Unread> unread;  // the first lines that were not understood
   std::size_t unread_count = 0;
+  std::vector<Unread> comments;  // the first ones that name a package without a version
+  std::size_t comment_count = 0;
 };
 
 // A name on the command line has to be there; one in the list need not.

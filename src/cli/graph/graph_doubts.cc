@@ -25,6 +25,20 @@ void print_rest(std::size_t count, std::size_t most) {
   if (count > most) fmt::print("  … and {} more (--all)\n", count - most);
 }
 
+// `lines` are the first of `count`.
+void print_quoted(std::string_view title, std::span<const Bad::Unread> lines, std::size_t count,
+                  std::size_t most) {
+  if (count > 0) fmt::print("{}: {}\n", title, count);
+  for (const auto& [line, text] : lines.first(std::min(most, lines.size()))) {
+    fmt::print("  line {}: {}\n", line, text);
+  }
+  if (most < lines.size()) {
+    print_rest(count, most);
+  } else if (lines.size() < count) {
+    fmt::print("  … and {} more\n", count - lines.size());
+  }
+}
+
 }  // namespace
 
 void print_near_matches(const accountability::Catalogue& catalogue,
@@ -54,15 +68,9 @@ void print_list(const Bad& bad, std::size_t most) {
   if (bad.reading.empty()) return;
   fmt::print("the list was read as {}; {}\n", bad.reading,
              bad.listed == 0 ? "it has no entry" : "its first entry is " + bad.first_listed);
-  if (bad.unread_count > 0) fmt::print("lines that were not understood: {}\n", bad.unread_count);
-  for (const auto& [line, text] : std::span(bad.unread).first(std::min(most, bad.unread.size()))) {
-    fmt::print("  line {}: {}\n", line, text);
-  }
-  if (most < bad.unread.size()) {
-    print_rest(bad.unread_count, most);
-  } else if (bad.unread.size() < bad.unread_count) {
-    fmt::print("  … and {} more\n", bad.unread_count - bad.unread.size());
-  }
+  print_quoted("lines that were not understood", bad.unread, bad.unread_count, most);
+  print_quoted("comments that name a package without a version", bad.comments, bad.comment_count,
+               most);
   fmt::print("absent: {} of the {} in the list\n", bad.absent.size(), bad.listed);
   for (const auto& [name, versions] :
        std::span(bad.absent).first(std::min(most, bad.absent.size()))) {
@@ -79,6 +87,14 @@ void add_list(const Bad& bad, nlohmann::json& answer) {
                     {"first", bad.first_listed},
                     {"lines_not_understood", bad.unread_count},
                     {"not_understood", nlohmann::json::array()}};
+  if (bad.comment_count > 0) {
+    answer["list"]["comments_with_names"] = bad.comment_count;
+    // Release 0.4 gives this field for such a list, so its readers may expect it.
+    answer.emplace("possibly_affected", nlohmann::json::array());
+  }
+  for (const auto& [line, text] : bad.comments) {
+    answer["list"]["comments"].push_back({{"line", line}, {"text", text}});
+  }
   for (const auto& [line, text] : bad.unread) {
     answer["list"]["not_understood"].push_back({{"line", line}, {"text", text}});
   }
