@@ -60,6 +60,25 @@ class RestoredRules(SnapshotCase):
         older = self.cluster("paxos", "single", 1, keygen=VERSION_8)
         self.assertIn("this cluster an older one", self.restore(older, code=REFUSED))
 
+    def test_a_gateway_of_another_name(self):
+        old = self.cluster("paxos", "single", 1)
+        self.steward(old, "acl", "set", "--key=gateway-elsewhere", "~public:*", "+@all")
+        self.steward(old, "backup", "--snapshot", self.snapshot)
+        old.stop()
+        new = self.cluster("paxos", "single", 1)
+        self.assertRegex(self.restore(new, code=REFUSED),
+                         f"gateway-elsewhere.*gateway-{new.sites[0]}")
+        self.assertIn("no rule limits", self.restore(new, "--acl=snapshot"))
+
+    def test_version_8_lists_its_rules_to_an_operator_that_cannot_read(self):
+        cluster = self.cluster("paxos", "single", 1, keygen=VERSION_8)
+        self.card(cluster, *(("SET", key, LARGE[key]) for key in list(LARGE)[:3]))
+        self.steward(cluster, "backup", "--snapshot", self.snapshot)
+        self.card(cluster, ("FLUSHALL",))
+        self.steward(cluster, "acl", "set", "--key=operator", "%W~*", "+@all")
+        self.assertIn("acl delete", self.restore(cluster, "--acl=snapshot", code=REFUSED))
+        self.assertIn("kept, from the cluster:\n  key operator %W~*", self.restore(cluster))
+
     def test_version_8_and_a_raise_during_the_restore(self):
         self.snapshot_of_locked_cluster(VERSION_8, LARGE.items()).stop()
         unedited = self.cluster("paxos", "single", 1, keygen=VERSION_8)

@@ -99,13 +99,15 @@ class StepSender {
     if (!is_restored && !is_new && !progress_.is_empty()) return refusal();
     if (is_restored) return {};
     if (Status fits = check_version(); !fits) return fits;
+    OwnRule own;
     // A read would wait for a restore that is under way.
     if (judges_emptiness(progress_) && progress_.phase() != RestoreProgress::UNDER_WAY) {
-      Status allowed = OwnRule::ask_any_service(client_, accountability).check_writes_everything();
-      if (!allowed) return allowed;
+      own = OwnRule::ask_any_service(client_, accountability);
     }
+    if (Status allowed = own.check_writes_everything(); !allowed) return allowed;
     if (version_of_target(progress_).has(Feature::kPermissions)) {
-      if (Status settled = plan_.access.settle(progress_); !settled) return settled;
+      Status settled = plan_.access.settle(progress_, own.version() > 0);
+      if (!settled) return settled;
     }
     if (progress_.id() != id_) progress_.Clear();
     if (next() > 0 && !is_done()) process::remark("continuing an interrupted restore\n");
@@ -327,9 +329,9 @@ void add_restore(process::Verb app, int& exit_code) {
   verb.add_option("--acl", flags->acl,
                   "Whose access rules and users to keep; the others are dropped. Without it,\n"
                   "a cluster whose rules were never edited takes the snapshot's. A cluster\n"
-                  "keeps its rules if the snapshot has none, or is its own and no limit has\n"
-                  "been removed since. Otherwise, if the rules differ, the command shows\n"
-                  "how, and restores nothing")
+                  "keeps its rules if the snapshot has none, or is its own and they grant\n"
+                  "nothing more. Otherwise, if the rules differ, or if the snapshot's would\n"
+                  "miss a key that has another name here, the command restores nothing")
       .one_of({"snapshot", "cluster"})
       .needs(snapshot);
   verb.add_flag("--cancel", flags->cancel,

@@ -2,10 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <set>
 #include <string>
 #include <utility>
 
 #include "cli/acl/rule_report.h"
+#include "cli/client/presentable.h"
+#include "cli/client/store_order.h"
 #include "cli/snapshot/held_state.h"
 #include "net/link_word.h"
 #include "process/output.h"
@@ -77,6 +80,13 @@ void RestoredRules::note_page(PageKey key, BytesView content) {
 
 Result<kv::RuleSet> RestoredRules::ask_cluster(const wire::RestoreProgress& progress) const {
   if (follows_choice_of_rules(progress)) return rules_in_page(progress.access_rules());
+  if (progress.phase() != wire::RestoreProgress::UNDER_WAY) {
+    kv::Request question;
+    question.set_rules_order("");
+    const auto response = submit_store_order(options_, question);
+    if (!response) return response.error();
+    return rules_in_page(response->rules());
+  }
   const auto loaded = own_client(options_.connection);
   if (!loaded) return loaded.error();
   process::OwnClient own = **loaded;
@@ -84,19 +94,51 @@ Result<kv::RuleSet> RestoredRules::ask_cluster(const wire::RestoreProgress& prog
   (void)follow_to_next_epoch(own, hold.site);  // A restore outlasts changes of the configuration.
   auto rules = rules_in_held_state(own, hold);
   if (rules) return rules;
-  return Error{rules.error().code,
-               "cannot read the cluster's access rules: " + rules.error().message};
+  return Error{
+      rules.error().code,
+      "cannot read the cluster's access rules during the restore: " + rules.error().message +
+          ". You can also give --cancel, and then restore from the start"};
 }
 
-Status RestoredRules::settle(const wire::RestoreProgress& progress) {
+// Rules apply by name, so a gateway that has another name here would escape its rule.
+Status RestoredRules::check_names_of_keys(const kv::RuleSet& kept) const {
+  if (choice_.chosen || choice_.is_own_snapshot) return {};
+  const auto own = own_client(options_.connection);
+  if (!own) return own.error();
+  const crypto::KeyDirectory& keys = (*own)->keys();
+  std::set<std::string> absent;
+  std::set<std::string> unconfined;
+  for (const kv::NamedRule& one : of_snapshot_.clients()) absent.insert(presentable(one.name()));
+  for (std::size_t i = 0; i < keys.clients.size(); ++i) {
+    const std::string name = keys.client_name(i);
+    absent.erase(name);
+    if (!keys.is_operator(keys.clients[i]) && find_rule(kept, true, name) == nullptr) {
+      unconfined.insert(name);
+    }
+  }
+  if (absent.empty() || unconfined.empty()) return {};
+  return bad_input(fmt::format(
+      "nothing is restored, because the snapshot confines keys that this cluster lacks ({}), and "
+      "no rule would limit these of its keys: {}. Stop their gateways, run the command again with "
+      "`--acl snapshot`, and then confine them with `steward acl set --key`",
+      fmt::join(absent, ", "), fmt::join(unconfined, ", ")));
+}
+
+Status RestoredRules::settle(const wire::RestoreProgress& progress, bool were_edited) {
   const kv::RuleTable snapshot(of_snapshot_);
   const bool is_followed = follows_choice_of_rules(progress);
+  // A question about rules would be an update of any other service, which then is no longer empty.
+  const bool may_drop_unseen =
+      choice_.chosen == RulesOf::kSnapshot && progress.phase() == wire::RestoreProgress::UNDER_WAY;
   const bool matters = is_followed ? progress.has_access_rules()
-                                   : !snapshot.empty() || choice_.chosen == RulesOf::kSnapshot;
+                                   : !snapshot.empty() || were_edited || may_drop_unseen;
   if (!matters) return {};
   auto asked = ask_cluster(progress);
   if (!asked) return asked.error();
   of_cluster_ = *std::move(asked);
+  may_hold_state_ =
+      !of_cluster_.has_own() || kv::Permit(&of_cluster_.own(), nullptr).may_read_everything();
+  of_cluster_.clear_own();
   const kv::RuleTable cluster(of_cluster_);
   choice_.seen_version = cluster.version();
   const auto kept = cluster.settle_restore(snapshot, choice_);
@@ -114,27 +156,30 @@ Status RestoredRules::settle(const wire::RestoreProgress& progress) {
   const RulesOf unasked = cluster.empty() ? RulesOf::kSnapshot : RulesOf::kCluster;
   if (!is_followed && *kept != unasked && !cluster.has_same_rules(snapshot)) {
     return refusal_over_rules(
-        "at its version, this cluster keeps its own access rules if it has any, and otherwise "
-        "takes "
-        "the snapshot's. For your choice, run `steward rules --raise`, and then this command again",
+        cluster.empty()
+            ? "at its version, a cluster without access rules takes the snapshot's. Accept "
+              "that with `--acl snapshot`, or run `steward rules --raise` first"
+            : "at its version, a cluster keeps its own access rules if it has any. First "
+              "run `steward rules --raise`, or delete them all with `steward acl delete`",
         progress);
   }
+  const Status named =
+      check_names_of_keys(*kept == RulesOf::kSnapshot ? of_snapshot_ : of_cluster_);
+  if (!named) return refusal_over_rules(named.error().message, progress);
   kept_ = *kept;
   return {};
 }
 
 Status RestoredRules::confirm(const wire::RestoreProgress& progress, wire::RestoreEnd& end) const {
   if (!kept_) return {};
-  const auto now = ask_cluster(progress);
-  if (!now) return now.error();
-  if (now->version() != of_cluster_.version()) {
-    return refusal_over_rules(
-        "the cluster's access rules were edited during the restore: run the command again",
-        progress);
-  }
   end.set_seen_rules_version(of_cluster_.version());
   end.set_takes_snapshots_rules(kept_ == RulesOf::kSnapshot);
-  return {};
+  if (!may_hold_state_) return {};  // report() then notices an edit that has changed the outcome.
+  const auto now = ask_cluster(progress);
+  if (!now) return now.error();
+  if (now->version() == of_cluster_.version()) return {};
+  return refusal_over_rules(
+      "the cluster's access rules were edited during the restore: run the command again", progress);
 }
 
 Status RestoredRules::report(const wire::RestoreProgress& progress) const {

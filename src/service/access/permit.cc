@@ -6,9 +6,11 @@
 #include "service/collections/scores.h"
 #include "service/kv/command_table.h"
 #include "service/kv/glob.h"
+#include "service/kv/scan_options.h"
 #include "service/kv/set_options.h"
 #include "service/messages/keyspace_events.h"
 #include "service/messages/messages.pb.h"
+#include "wire/limits.h"
 
 namespace steward::kv {
 namespace {
@@ -60,6 +62,17 @@ std::string name_with_subcommand(const CommandSpec& spec, const Command& command
   return std::string(spec.name) + (has_word(spec.subcommands, word) ? "|" + word : "");
 }
 
+// Every key that this KEYS or SCAN could return begins with the result.
+BytesView searched_prefix(const CommandSpec& spec, const Command& command) {
+  if (spec.name == "keys")
+    return literal_prefix(BytesView(command.args(1)).substr(0, limits::kMaxKeyBytes));
+  ScanOptions options;
+  Value error;
+  return parse_scan_options(command, Scanned::kKeys, options, error)
+             ? literal_prefix(options.pattern)
+             : BytesView();
+}
+
 // Flushing deletes every key. The others would silence or forge the notifications of any key.
 bool affects_all_keys(const CommandSpec& spec, const Command& command) {
   if (spec.name == "publish") return is_notification_channel(command.args(1));
@@ -106,7 +119,7 @@ std::optional<Refusal> Permit::check(const CommandSpec& spec, const Command& com
   if (!refusal && spec.name == "publish") refusal = check_channel(command.args(1));
   if (!refusal && affects_all_keys(spec, command)) refusal = check_prefix("", {.write = true});
   if (!refusal && demands_complete_searches_ && (spec.name == "scan" || spec.name == "keys")) {
-    refusal = check_prefix("", {.read = true});
+    refusal = check_prefix(searched_prefix(spec, command), {.read = true});
     if (refusal) refusal->set_is_filtered_search(true);
   }
   return refusal;
@@ -204,7 +217,8 @@ std::string error_of(const Refusal& refusal) {
   }
   if (refusal.is_filtered_search()) {
     return start +
-           "read all keys, and this release would not notice that some are missing: upgrade "
+           "read all matching keys, and this release would not notice that some are missing: "
+           "upgrade "
            "the gateway or program to Steward 0.4 or later";
   }
   return start + "access one of the " + (refusal.reason() == Refusal::KEY ? "keys" : "channels") +

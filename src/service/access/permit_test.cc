@@ -121,7 +121,8 @@ TEST_F(Permissions, ASearchEndsEarlyAmongKeysThatAreCostlyToCheck) {
 }
 
 TEST_F(Permissions, ASenderThatPredatesThemGetsNoFilteredSearch) {
-  for (const char* line : {"KEYS *", "SCAN 0"}) {
+  for (const char* line :
+       {"KEYS *", "SCAN 0", "KEYS own*", "KEYS write:*", "SCAN 0 MATCH own:* MATCH *"}) {
     EXPECT_EQ(run("gateway", line), "NOPERM");
     EXPECT_EQ(unordered(request_of_lines({line})), "NOPERM");
   }
@@ -130,6 +131,9 @@ TEST_F(Permissions, ASenderThatPredatesThemGetsNoFilteredSearch) {
   transaction.set_atomic(true);
   EXPECT_TRUE(send("gateway", transaction).discarded());
   EXPECT_EQ(run("gateway", "GET own:a"), "1");
+
+  EXPECT_EQ(run("gateway", "KEYS own:*"), "own:a");
+  EXPECT_EQ(unordered(request_of_lines({"SCAN 0 MATCH read:?"})), "0 read:a");
 
   Request of_library = request_of_lines({"KEYS [^o]*"});
   of_library.set_login(key_only_login());
@@ -225,6 +229,34 @@ TEST_F(Permissions, ARestoreAtVersion8BringsRulesOnlyToAClusterWithoutAny) {
   EXPECT_EQ(run("gateway", "GET own:a"), "1");
   EXPECT_EQ(run("gateway", "GET secret"), "NOPERM");
   EXPECT_GT(store_.signal(wire::Signal::kPermissions), 0U);
+}
+
+TEST_F(Permissions, AnOwnSnapshotNeedsNoChoiceOnlyIfTheRulesAreNoWider) {
+  const auto edited = [](RuleTable table, const Bytes& name, const std::string& words) {
+    RulesOrder order;
+    order.ParseFromString(editing_rule(name == "gateway", name, words).rules_order());
+    order.mutable_edits(0)->set_removes(words == "delete");
+    EXPECT_TRUE(table.follow(order).ok()) << words;
+    return table;
+  };
+  RuleTable snapshot = edited({}, "gateway", "~a:* %R~b &c:* +@read +set -keys");
+  snapshot = edited(snapshot, "ann", "on ~* +@all #" + *crypto::hash_password("one"));
+  snapshot = edited(snapshot, "default", "off");
+  const auto expect = [&](bool is_settled, const Bytes& name, const Lines& edits) {
+    for (const std::string& words : edits) {
+      const auto kept =
+          edited(snapshot, name, words).settle_restore(snapshot, {.is_own_snapshot = true});
+      EXPECT_EQ(kept.ok(), is_settled) << name << " " << words;
+    }
+  };
+  expect(true, "gateway", {"-set", "-get -@hash", "resetkeys %R~a:1*", "resetchannels", "reset"});
+  expect(false, "gateway",
+         {"delete", "~*", "~a*", "~b", "&d", "+del", "+keys", "+@read -get", "-@all +@read +set"});
+  expect(true, "ann", {"delete", "off nopass", "resetpass", "-@all +get"});
+  expect(false, "ann", {"nopass", "&*", "#" + *crypto::hash_password("two")});
+  expect(false, "default", {"on", "delete"});
+  expect(true, "bob", {"off"});
+  expect(false, "bob", {"on nopass"});
 }
 
 TEST_F(Permissions, Version7KnowsNeitherRulesNorMessages) {

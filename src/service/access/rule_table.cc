@@ -1,6 +1,8 @@
 #include "service/access/rule_table.h"
 
 #include <algorithm>
+#include <set>
+#include <vector>
 
 #include "service/kv/command_table.h"
 #include "service/kv/glob.h"
@@ -44,15 +46,60 @@ std::string shown_word(BytesView word) {
   return is_secret ? word.front() + std::string("...") : quotable(word, kLongest);
 }
 
-// Whether `later` has lost all rules or the rule of a key, or lets clients without a password in
-// under another rule than the one that `earlier` gave them.
-bool has_lifted_limits(const RuleTable& earlier, const RuleTable& later) {
-  const auto is_freed = [&](const auto& entry) { return !later.clients().contains(entry.first); };
-  if (later.empty() || std::ranges::any_of(earlier.clients(), is_freed)) return true;
-  const AccessRule* before = rule_in(earlier.users(), kDefaultUser);
-  const AccessRule* now = rule_in(later.users(), kDefaultUser);
-  if (before == nullptr) return false;
-  return now == nullptr || (allows_login(*now, {}) && !are_equal(*before, *now));
+// The functions below say whether `now` provably grants nothing beyond `before`. They compare words
+// only, so that no answer depends on which commands a release knows.
+
+// Adding "-name" to a rule also removes the earlier word about that name.
+bool has_no_more_commands(const AccessRule& before, const AccessRule& now) {
+  if (before.commands_size() == 1 && before.commands(0) == "+@all") return true;
+  std::vector<BytesView> rest(now.commands().begin(), now.commands().end());
+  std::set<BytesView> forbidden;
+  for (; !rest.empty() && rest.back().starts_with('-'); rest.pop_back()) {
+    forbidden.insert(rest.back().substr(1));
+  }
+  std::vector<BytesView> earlier(before.commands().begin(), before.commands().end());
+  std::erase_if(
+      earlier, [&](BytesView word) { return !word.empty() && forbidden.contains(word.substr(1)); });
+  return rest.empty() || rest == earlier;
+}
+
+bool has_no_more_rights(const AccessRule& before, const AccessRule& now) {
+  const auto had_keys = [&before](const KeyPattern& one) {
+    const auto includes = [&one](const KeyPattern& old) {
+      return old.glob() == one.glob() && (old.read() || !one.read()) &&
+             (old.write() || !one.write());
+    };
+    return std::ranges::any_of(before.keys(), includes) ||
+           allows_prefix(before, literal_prefix(one.glob()), {one.read(), one.write()});
+  };
+  const auto had_channels = [&before](BytesView glob) { return allows_pattern(before, glob); };
+  return std::ranges::all_of(now.keys(), had_keys) &&
+         std::ranges::all_of(now.channels(), had_channels) && has_no_more_commands(before, now);
+}
+
+bool is_user_no_wider(const AccessRule* before, const AccessRule& now) {
+  if (!now.enabled()) return true;
+  if (before == nullptr || !before->enabled() || !has_no_more_rights(*before, now)) return false;
+  const auto had = [before](const Bytes& hash) {
+    return std::ranges::count(before->passwords(), hash) > 0;
+  };
+  return before->nopass() || (!now.nopass() && std::ranges::all_of(now.passwords(), had));
+}
+
+// A key or the user "default" may do everything if it has no rule, and any other user nothing.
+bool is_table_no_wider(const RuleTable& before, const RuleTable& now) {
+  const bool had_default = before.users().contains(kDefaultUser);
+  if (had_default && !now.users().contains(kDefaultUser)) return false;
+  const auto stays_confined = [&now](const auto& client) {
+    const AccessRule* rule = rule_in(now.clients(), client.first);
+    return rule != nullptr && has_no_more_rights(client.second, *rule);
+  };
+  const auto gains_nothing = [&](const auto& user) {
+    return (user.first == kDefaultUser && !had_default) ||
+           is_user_no_wider(rule_in(before.users(), user.first), user.second);
+  };
+  return std::ranges::all_of(before.clients(), stays_confined) &&
+         std::ranges::all_of(now.users(), gains_nothing);
 }
 
 }  // namespace
@@ -169,8 +216,8 @@ Result<RulesOf> RuleTable::settle_restore(const RuleTable& snapshot,
   if (snapshot.empty() || has_same_rules(snapshot)) return RulesOf::kCluster;
   // An empty table proves nothing, because deleting a user is a revocation too.
   if (version_ == 0) return RulesOf::kSnapshot;
-  // The cluster's rules are then the operators' later decisions about the same data.
-  if (choice.is_own_snapshot && !has_lifted_limits(snapshot, *this)) return RulesOf::kCluster;
+  // The cluster's rules need not be the later ones, because a restore may have brought them back.
+  if (choice.is_own_snapshot && is_table_no_wider(snapshot, *this)) return RulesOf::kCluster;
   return bad_input(
       "its access rules differ from the cluster's. Choose with `steward restore --acl snapshot` or "
       "`--acl cluster`, which need Steward 0.5 or later");
