@@ -40,5 +40,21 @@ class IdleTrustedNode(HungDiskCase):
         self.assertIn("the disk has not confirmed", "\n".join(unit.journal))
 
 
+class EndOfARun(HungDiskCase):
+    local = "pbft"
+
+    def test_a_disk_that_hangs_during_a_change_or_just_before_a_stop(self):
+        unit, _ = self.restart_as_unit(0, 2)
+        self.write_until("all is well", lambda report: not report["problems"])
+        self.hung_disk.touch()
+        self.write_until("it is named", lambda report: STUCK in "".join(report["problems"]))
+        self.cluster.run_as("operator", "cluster set", "timeouts.view_change=3s")
+        self.write_until("it is still named", lambda report: STUCK in "".join(report["problems"]))
+        self.hung_disk.unlink()
+        self.write_until("all is well again", lambda report: not report["problems"])
+        self.hung_disk.touch()
+        self.assertEqual(unit.stop(), 1)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -198,8 +198,10 @@ bool ServerHost::stop_unless_stuck() {
     if (stuck > (has_saved_steps_ ? Duration(0) : kPatienceWithDisk)) return false;
   }
   has_saved_steps_ = false;
+  // The last sync happens here, because nothing watches the destructor.
+  if (!failed_ && !writing_.running_task()) write(true, {});
   while (!signing_.stop_within(kStopPoll) || !verifying_.stop_within(kStopPoll) ||
-         !verifying_clients_.stop_within(kStopPoll) || writing_.running_task()) {
+         !verifying_clients_.stop_within(kStopPoll) || !writing_.is_idle()) {
     if (watch_.stuck().other > kPatienceAtStop) return false;
     std::this_thread::sleep_for(1ms);
   }
@@ -212,15 +214,13 @@ bool ServerHost::stop_unless_stuck() {
 void ServerHost::try_disk_and_network() {
   if (failed_ || has_ended_) return;
   links_->send_client(0, {});
-  writer_.enqueue({}, true, [this](const Status& status) {
-    if (!status) fail(status.error());
-  });
+  write(true, {});
   loop_.set_timer(kTrialTimer, kTrialInterval);
 }
 
 bool ServerHost::answer_if_stuck(net::ClientConnectionId connection,
                                  const wire::StatusRequest& request) {
-  auto status = watch_.status();
+  auto status = watch_.status(has_ended_);
   if (!status) return false;
   status->set_id(request.id());
   Telemetry::add_process_status(*status, links_->stats());

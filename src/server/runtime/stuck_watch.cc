@@ -1,5 +1,6 @@
 #include "server/runtime/stuck_watch.h"
 
+#include <algorithm>
 #include <bit>
 #include <string>
 #include <utility>
@@ -121,8 +122,9 @@ void StuckWatch::fill(wire::StatusReply& status) const {
 }
 
 // Programs that do not know `stuck_us` still see that the server does not vote.
-std::optional<wire::StatusReply> StuckWatch::status() const {
-  const Duration lasted = stuck().step;
+std::optional<wire::StatusReply> StuckWatch::status(bool has_ended) const {
+  const Stuck found = stuck();
+  const Duration lasted = has_ended ? std::max(found.step, found.other) : found.step;
   if (lasted == Duration(0)) return std::nullopt;
   std::unique_lock lock(mutex_);
   wire::StatusReply status = remembered_;

@@ -62,7 +62,8 @@ class StuckWatch {
   // It marks a current status if work other than a step is stuck.
   void fill(wire::StatusReply& status) const;
   // While a step is stuck, it returns the remembered status, marked as that of a stuck server.
-  std::optional<wire::StatusReply> status() const;
+  // If the server takes no more steps, it does so for any stuck work.
+  std::optional<wire::StatusReply> status(bool has_ended = false) const;
 
  private:
   struct Watched {

@@ -58,6 +58,11 @@ std::optional<std::uint64_t> ThreadTeam::Queue::running_task() const {
   return running_.empty() ? std::nullopt : std::optional(running_.front());
 }
 
+bool ThreadTeam::Queue::is_idle() const {
+  const std::lock_guard lock(team_.mutex_);
+  return running_.empty() && entries_.empty();
+}
+
 ThreadTeam::~ThreadTeam() { stop(); }
 
 void ThreadTeam::start(net::Pollable& network) {

@@ -52,6 +52,7 @@ class ThreadTeam {
     std::size_t width() const { return width_; }
     // It returns the number of the oldest running task, or nullopt if none runs.
     std::optional<std::uint64_t> running_task() const;
+    bool is_idle() const;  // No task runs or waits.
 
    private:
     friend class ThreadTeam;

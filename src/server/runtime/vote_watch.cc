@@ -89,11 +89,14 @@ void VoteWatch::look(const wire::StatusReply& status, const net::LinksStats& lin
   }
 }
 
-// After an idle time, the peers may have looked at the newest decision before this server has.
+// After an idle time, the peers may have looked at the newest decision before this server has. They
+// also repeat their last finding while updates stand still.
 bool VoteWatch::is_passed_over(const wire::StatusReply& status, Duration now) const {
   if (status.local_changing() || status.transfer().sequence() != 0) return false;
-  return now < passed_over_until_ || (members_[self_.server].missed_rounds >= kRoundsPassedOver &&
-                                      status.local_committed() != committed_);
+  const bool peers_may_report =
+      status.local_committed() != committed_ || Duration(status.standstill_us()) >= kSlackOfLooks;
+  return now < passed_over_until_ ||
+         (members_[self_.server].missed_rounds >= kRoundsPassedOver && peers_may_report);
 }
 
 void VoteWatch::fill(wire::StatusReply& status, Duration now) const {

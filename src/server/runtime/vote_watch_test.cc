@@ -125,6 +125,8 @@ TEST_F(VoteWatchTest, AServerIsPassedOverOnlyWhileItFollowsWithoutAVoteToSend) {
   status_.set_local_changing(false);
   idle(60s);
   EXPECT_FALSE(filled().is_passed_over());
+  status_.set_standstill_us(5'000'000);
+  EXPECT_TRUE(filled().is_passed_over());
 }
 
 }  // namespace
