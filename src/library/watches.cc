@@ -84,6 +84,7 @@ void Watches::add(Bytes prefix, Watch::Callback callback, std::optional<std::uin
   entry.topic.set_kind(kv::Topic::PREFIX);
   entry.topic.set_name(std::move(prefix));
   entry.topic.mutable_login()->set_key_only(true);
+  entry.is_resumed = from.has_value();
   if (shared_ && !from) return join_shared(entry);
   const auto listener = [this, id](const std::vector<Notice>& notices) {
     id == founder_ ? on_shared_notices(notices) : on_own_notices(id, notices);
@@ -106,6 +107,11 @@ void Watches::remove(Id id) {
 }
 
 void Watches::join_shared(Entry& entry) {
+  if (!shared_) {
+    shared_ = std::make_shared<gateway::LogFollower>(
+        context_, backend_, seen_,
+        [this](const std::vector<Notice>& notices) { on_shared_notices(notices); });
+  }
   entry.shared_handle = shared_->subscribe(entry.topic);
   members_[entry.shared_handle] = &entry;
 }
@@ -121,7 +127,7 @@ void Watches::on_own_notices(Id id, const std::vector<Notice>& notices) {
   for (const Notice& notice : notices) take(entry, notice, *entry.own);
   entry.state->advance_to(entry.own->position(), entry.own->confirmed_at());
   if (!entry.own->shares_watches()) return;
-  if (!shared_) {
+  if (!shared_ && !entry.is_resumed) {  // One that resumes could make all others wait.
     shared_ = std::exchange(entry.own, nullptr);
     founder_ = id;
     entry.shared_handle = entry.own_handle;

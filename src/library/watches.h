@@ -66,6 +66,7 @@ class Watches {
   struct Entry {
     std::shared_ptr<WatchState> state;
     kv::Topic topic;
+    bool is_resumed = false;
     Registered registered;  // It is empty once it has been called.
     std::shared_ptr<gateway::LogFollower> own;
     Handle own_handle = 0;
