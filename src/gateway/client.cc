@@ -68,13 +68,16 @@ void Common::send(std::uint64_t number, Connection::Request request) {
     const auto self = weak.lock();
     if (self && !self->closed) self->answered(number, std::move(answer), std::move(popped));
   };
-  auto done = request.pop ? pops->add(*request.pop, now(), on_answer)
-                          : connect::Backend::Callback(on_answer);
+  // Celery records each job in a transaction, and exits with the only copy if that times out.
+  const bool is_awaited =
+      request.pop || (request.update && request.is_transaction && pops->follows_a_pop(now()));
+  auto done =
+      is_awaited ? pops->add(request.pop, now(), on_answer) : connect::Backend::Callback(on_answer);
   const Scheduler::Weight weight = scheduler.weight(number);
   const Packer::Kind kind{.update = request.update,
                           .heavy = weight == Scheduler::Weight::kHeavy,
                           .reads_values = request.load.values > 0,
-                          .has_deadline = !request.pop};
+                          .has_deadline = !is_awaited};
   if (weight == Scheduler::Weight::kBulky) {
     return packer->send_alone(kind, std::move(request.payload), std::move(done));
   }

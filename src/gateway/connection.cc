@@ -182,6 +182,7 @@ Connection::Request Connection::make_request(std::size_t values) {
   }
   out.pause = timing_.stamp(request_, asked_, shared_.clock, wall_clock());
   pop_.adjust(request_);
+  out.is_transaction = request_.atomic();
   out.pop = pop_.ordered_pop();
   asked_values_ = out.load.values;
   // The result of a read is not kept, and cannot be lost.

@@ -34,6 +34,7 @@ class Connection {
     Load load;
     Duration pause{0};  // before it is sent, so that agreed time can catch up
     std::optional<OrderedPop> pop = {};
+    bool is_transaction = false;
   };
   // What one call of advance() may do.
   struct Turn {

@@ -16,7 +16,7 @@ inline constexpr metrics::Gauge kBlockedClients{{
     "The connections that wait in a blocking pop."}};
 inline constexpr metrics::Gauge kUnansweredPops{{
     "gateway_unanswered_pops", kObjects, "",
-    "The blocking pops that have been sent to be ordered and have no result yet."}};
+    "The ordered blocking pops, and the transactions just after one, that have no result yet."}};
 inline constexpr metrics::Gauge kElementsToReturn{{
     "gateway_elements_to_return", kObjects, "",
     "The elements that were popped for clients that no longer wait, and are not back yet."}};

@@ -5,7 +5,8 @@
 
 namespace steward::gateway {
 
-connect::Backend::Callback OutstandingPops::add(OrderedPop pop, Duration now, Callback done) {
+connect::Backend::Callback OutstandingPops::add(std::optional<OrderedPop> pop, Duration now,
+                                                Callback done) {
   const auto place = pops_.insert(pops_.end(), Entry{std::move(pop), now, std::move(done)});
   return [weak = weak_from_this(), place](Result<connect::Answer> answer) {
     if (const auto self = weak.lock()) self->on_answer(place, std::move(answer));
@@ -18,8 +19,9 @@ void OutstandingPops::on_answer(std::list<Entry>::iterator place, Result<connect
   std::optional<PoppedElements> popped;
   if (answer) {
     note_progress();
-    popped = PoppedElements::in(answer->result, entry.pop);
-  } else if (answer.error().code == ErrorCode::kUnknown) {
+    if (entry.pop) popped = PoppedElements::in(answer->result, *entry.pop);
+    if (popped && entry.done) taken_at_ = ticked_at_;
+  } else if (entry.pop && answer.error().code == ErrorCode::kUnknown) {
     returns_->note_loss(1, answer.error().message);
   }
   if (entry.done) return entry.done(std::move(answer), std::move(popped));
@@ -37,9 +39,10 @@ void OutstandingPops::tick(Duration now, Duration deadline) {
     if (now - entry.sent_at < deadline) break;
     const Callback done = std::exchange(entry.done, nullptr);
     if (!done) continue;
-    done(Error{ErrorCode::kUnknown,
-               "the cluster did not answer in time: the gateway returns whatever this pop may "
-               "still take, so you can repeat it"},
+    const std::string outlook =
+        entry.pop ? "the gateway returns whatever this pop may still take, so you can repeat it"
+                  : "it may have been executed, or may be yet";
+    done(Error{ErrorCode::kUnknown, "the cluster did not answer in time: " + outlook},
          std::nullopt);
   }
 }

@@ -34,7 +34,8 @@ class LatePops : public kv::GuardedStoreTest, public connect::Backend {
       ++timeouts_;
     };
     submit(request.SerializeAsString(), false,
-           pops_->add({spec.type, kv::takes_upper_end(spec, request.commands(0))}, now_, count));
+           pops_->add(OrderedPop{spec.type, kv::takes_upper_end(spec, request.commands(0))}, now_,
+                      count));
     pass(60s);
   }
   std::pair<Bytes, Callback> take_next() {
@@ -139,6 +140,16 @@ TEST_F(LatePops, AReturnWithAnUnknownOutcomeIsNotRepeated) {
   EXPECT_TRUE(updates_.empty());
   EXPECT_TRUE(pops_->is_idle());
   EXPECT_EQ(pops_->returns().lost(), 1U);
+}
+
+TEST_F(LatePops, OnlyTransactionsJustAfterADeliveryAreAwaited) {
+  call("RPUSH l a");
+  EXPECT_FALSE(pops_->follows_a_pop(now_));
+  submit(kv::request_of_lines({"BLPOP l 0"}).SerializeAsString(), false,
+         pops_->add(OrderedPop(), now_, [](const auto& /*answer*/, const auto& /*popped*/) {}));
+  execute_all();
+  EXPECT_TRUE(pops_->follows_a_pop(now_ + 1s));
+  EXPECT_FALSE(pops_->follows_a_pop(now_ + OutstandingPops::kTimeToRecord));
 }
 
 TEST_F(LatePops, OnlyASilentClusterHoldsUpOtherPops) {

@@ -103,6 +103,7 @@ class Programs(MessageCase):
         celery.terminate()
         celery.wait(PATIENCE_S)
         redis = self.connect(2)
+        wait_for("all results have arrived", lambda: b"unanswered_pops:0" in redis.command("INFO"))
         for tag in redis.command("ZRANGE", "unacked_index", 0, -1):
             redis.command("ZADD", "unacked_index", 1, tag)
         redis.command("DEL", "unacked_mutex")

@@ -42,6 +42,10 @@ struct ObservedBackend final : connect::Backend {
       ++attempts;
     });
   }
+  void submit_without_deadline(Bytes payload, bool packed, Callback done) override {
+    ++without_deadline;
+    submit(std::move(payload), packed, std::move(done));
+  }
   void query(Bytes payload, bool packed, Sequence least, Callback done) override {
     kv::Request request;
     request.ParseFromString(payload);
@@ -70,6 +74,7 @@ struct ObservedBackend final : connect::Backend {
   connect::Backend& inner;
   std::atomic<int> attempts = 0;
   std::atomic<int> pops = 0;
+  std::atomic<int> without_deadline = 0;
   std::atomic<int> changes = 0;  // of subscriptions
   std::atomic<bool> holds_next = false;
   std::atomic<bool> loses_page = false;
@@ -207,6 +212,14 @@ TEST_F(Blocking, TheElementOfAClientThatHasGoneReachesTheNextWaiter) {
   on_gateway_thread([this] { observed_.release(true); });
   EXPECT_EQ(next.say(""), "+OK\r\n" + encode({"q", "x"}));
   EXPECT_EQ(client().say("LLEN q"), ":0\r\n");
+}
+
+TEST_F(Blocking, OnlyAPopAndATransactionAfterItHaveNoDeadline) {
+  RawClient one(second_->port());
+  one.say("MULTI\nRPUSH q x\nEXEC");
+  EXPECT_EQ(observed_.without_deadline, 0);
+  one.say("BLPOP q 0\nSET plain 1\nMULTI\nHSET taken 1 x\nEXEC");
+  EXPECT_EQ(observed_.without_deadline, 2);
 }
 
 TEST_F(Blocking, OnlyAPlainPopIsUndone) {
