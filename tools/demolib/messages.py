@@ -156,15 +156,18 @@ def beside_idle(port: int, verb: bytes, topics: list[bytes], seconds: float) -> 
             clients.send(publisher, b"PUBLISH %s %s\r\n" % (channel, TEXT) * BURST)
             clients.receive({publisher: b":1\r\n" * BURST, reader: message(channel, TEXT) * BURST})
             messages += BURST
-        return f"{messages / (time.monotonic() - begun):,.0f}"
+        elapsed_s = time.monotonic() - begun
+    return f"{messages / elapsed_s:,.0f}"
 
 
 def idle_figures(store: peers.Store, seconds: float) -> Figures:
     silent = [b"silent:%d" % number for number in range(IDLE_TOPICS)]
     beside = f"beside {IDLE_CONNECTIONS * IDLE_TOPICS:,} idle subscriptions to"
-    for title, verb, topics in (("alone", b"subscribe", []),
-                                (f"{beside} channels", b"subscribe", silent),
-                                (f"{beside} patterns", b"psubscribe", [b"*:" + one for one in silent])):
+    cases: list[tuple[str, bytes, list[bytes]]] = [
+        ("alone", b"subscribe", []),
+        (f"{beside} channels", b"subscribe", silent),
+        (f"{beside} patterns", b"psubscribe", [b"*:" + one for one in silent])]
+    for title, verb, topics in cases:
         yield f"One subscriber {title}: messages/s", beside_idle(store.port, verb, topics, seconds)
         wait_until_gone(store)
 

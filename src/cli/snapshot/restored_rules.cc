@@ -18,7 +18,7 @@
 namespace steward::cli {
 namespace {
 
-constexpr PageKey kPageOfAccessRules = state::kServicePages + kv::KvStore::kAccessPage;
+constexpr PageKey kPageOfAcl = state::kServicePages + kv::KvStore::kAccessPage;
 
 // Another service may have a page with the same key, which then holds no rules.
 kv::RuleSet rules_in_page(BytesView page) {
@@ -51,7 +51,7 @@ Result<kv::RuleSet> rules_in_held_state(const process::OwnClient& own,
   kv::RuleSet rules;
   const Status read = (*held)->read(
       {.page = [&rules](PageKey /*key*/, BytesView page) { rules = rules_in_page(page); },
-       .wants = [](PageKey key) { return key == kPageOfAccessRules; }});
+       .wants = [](PageKey key) { return key == kPageOfAcl; }});
   if (!read) return read.error();
   return rules;
 }
@@ -75,7 +75,7 @@ Error refusal_over_rules(std::string reason, const wire::RestoreProgress& progre
 }  // namespace
 
 void RestoredRules::note_page(PageKey key, BytesView content) {
-  if (key == kPageOfAccessRules) of_snapshot_ = rules_in_page(content);
+  if (key == kPageOfAcl) of_snapshot_ = rules_in_page(content);
 }
 
 Result<kv::RuleSet> RestoredRules::ask_cluster(const wire::RestoreProgress& progress) const {
@@ -183,18 +183,18 @@ Status RestoredRules::confirm(const wire::RestoreProgress& progress, wire::Resto
 }
 
 Status RestoredRules::report(const wire::RestoreProgress& progress) const {
-  const bool had_rules = had_rules_at_last_step(progress);
+  const bool had_acl = had_rules_at_last_step(progress);
   if (!kept_) {
-    if (had_rules) fmt::print("The snapshot has no access rules, so the cluster keeps its own.\n");
+    if (had_acl) fmt::print("The snapshot has no access rules, so the cluster keeps its own.\n");
     return {};
   }
   // Servers ignore the decision before Feature::kChosenRestoreRules.
-  if (had_rules == kv::RuleTable(of_cluster_).empty()) {
+  if (had_acl == kv::RuleTable(of_cluster_).empty()) {
     return Error{ErrorCode::kUnknown,
                  "the data is restored, but the cluster's access rules were edited at the last "
                  "moment, so the wrong ones may be in force: check `steward acl list` at once"};
   }
-  if (!had_rules && kv::RuleTable(of_snapshot_).empty()) return {};
+  if (!had_acl && kv::RuleTable(of_snapshot_).empty()) return {};
   const bool takes = kept_ == RulesOf::kSnapshot;
   const kv::RuleSet& kept = takes ? of_snapshot_ : of_cluster_;
   fmt::print("Access rules kept, from the {}:\n{}", takes ? "snapshot" : "cluster",

@@ -159,7 +159,8 @@ void Reference::take_restore_step(const wire::Update& update) {
   const wire::RestoreEnd& end = step.end();
   const bool is_chosen = rules_.has(Feature::kChosenRestoreRules) && end.has_seen_rules_version();
   const auto& store = dynamic_cast<const Signals&>(store_in(*service_));
-  if (is_chosen && end.seen_rules_version() != store.signal(wire::Signal::kPermissions)) {
+  const std::uint64_t seen_edits = end.seen_rules_version();
+  if (is_chosen && seen_edits != store.signal(wire::Signal::kPermissions)) {
     return restore_id_.clear();
   }
   restore(is_chosen && end.takes_snapshots_rules());
