@@ -249,18 +249,18 @@ TEST_F(TimedStore, AScriptThatReachesALimitChangesNothing) {
   EXPECT_FALSE(send(watching).conflict());
 }
 
-TEST_F(TimedStore, FromVersion8AScriptPaysForEachKeyAndForWhatAppendRewrites) {
+TEST_F(TimedStore, OnlyInVersion8AScriptPaysForEachKeyAndForWhatAppendRewrites) {
   const Bytes many_keys =
       "local t={} for i=1,1000 do t[i]='k'..i end "
       "for i=1,20 do redis.call('exists',unpack(t)) end return 1";
   const Bytes appends = "for i=1,2500 do redis.call('append','long','') end return 1";
-  for (const Rules rules : {Rules(7), Rules::newest()}) {
+  for (const Rules rules : {Rules(7), Rules(8), Rules::newest()}) {
     store_ = new_store(rules);
     allow("all");
     say({"set", "long", Bytes(8000, 'v')});
     for (const Bytes& script : {many_keys, appends}) {
       store_.begin_batch();
-      EXPECT_EQ(say({"eval", script, "0"}) == "1", rules.is(Rules(7))) << script;
+      EXPECT_EQ(say({"eval", script, "0"}) == "1", !rules.is(Rules(8))) << script;
     }
   }
 }
