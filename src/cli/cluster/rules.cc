@@ -121,11 +121,12 @@ void warn_of_losses(const std::map<ServerId, wire::ClientMessage>& statuses) {
   process::remark(
       "warning: the raise cannot be undone, and leaves less room for some work in Lua scripts.\n"
       "Ordinary commands keep their room. Of what fits into one script now, there remains about:\n"
-      "  a sixth    for converting fractions to text\n"
-      "  a third    for powers (200,000), concatenation and string patterns\n"
-      "  a half     for reading numbers from text, and table.insert\n"
+      "  under 1%   for powers near 1e-308 or 1e308 (1,900), and table keys that collide\n"
+      "  a sixth    for other powers (200,000), and converting fractions to or from text\n"
+      "  a third    for concatenation and string patterns\n"
+      "  a half     for reading short numbers from text, and table.insert\n"
       "  over 70%   for other work on tables and strings, and catching errors\n"
-      "Try scripts that do such work over 10,000 times in one call on a new cluster first.\n"
+      "Try scripts that do such work over 1,000 times in one call on a new cluster first.\n"
       "See \"Room for scripts\" in the manual's page changing.md.\n");
 }
 

@@ -126,7 +126,7 @@ TEST_F(CountedWork, OneStepPaysForEachThingThatItWalks) {
            {"r = s:upper()", text, 160'000},
            {"r = ('%.99f'):format(1e308)", "", 1600},
            {"r = x ^ x", "local x = 0.3", 100},
-           {"r = x ^ 23", "local x = 10", 16384},
+           {"r = x ^ 3", "local x = 105000.5", 16384},
            {"r = math.fmod(1e300, 1e-300)", "", 7000},
            {"pcall(f)",
             "local function f() if r then " + repeated("r=-r ", 5000) + "end r=(r+1).x end",
@@ -138,7 +138,7 @@ TEST_F(CountedWork, OneStepPaysForEachThingThatItWalks) {
   }
 }
 
-// 10^23 lies exactly between two doubles, and 10^-320 is subnormal.
+// 105000.5^3 lies exactly between two doubles, and 10^-320 is subnormal.
 TEST_F(CountedWork, NoPowerCostsMoreThanInVersion8) {
   const auto saving_of = [this](BytesView step) {
     rules_ = Rules(8);
@@ -146,11 +146,12 @@ TEST_F(CountedWork, NoPowerCostsMoreThanInVersion8) {
     rules_ = Rules::newest();
     return before - price_of(step, "local x = 10");
   };
-  for (const char* step : {"r = x ^ 2", "r = x ^ 23", "r = x ^ -320", "r = (-x) ^ 0.3"}) {
+  for (const char* step :
+       {"r = x ^ 2", "r = (x + 104990.5) ^ 3", "r = x ^ -320", "r = (-x) ^ 0.3"}) {
     EXPECT_EQ(saving_of(step), 0U) << step;
   }
   for (const char* step :
-       {"r = x ^ 0.3", "r = math.pow(x, -3)", "r = x ^ -1e6", "r = 0 ^ (1 / x)"}) {
+       {"r = x ^ 0.3", "r = x ^ 23", "r = math.pow(x, -3)", "r = x ^ -1e6", "r = 0 ^ (1 / x)"}) {
     EXPECT_EQ(saving_of(step), 16'320U) << step;
   }
 }

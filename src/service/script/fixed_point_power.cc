@@ -156,6 +156,19 @@ std::optional<double> rounded_exp2(Logarithm logarithm, const PowerTables& table
   return std::bit_cast<double>((biased << kStoredBits) + stored + (guard >= kMidpoint ? 1U : 0U));
 }
 
+// Powers of integers just above 2^53 are often ties, which no approximation decides. This product
+// is exact, and IEEE 754 prescribes how its conversion rounds.
+std::optional<double> integer_power(double base, double exponent) {
+  if (base < 2 || base > 0x1p53 || base != std::floor(base)) return std::nullopt;
+  if (exponent < 1 || exponent != std::floor(exponent)) return std::nullopt;
+  __uint128_t power = 1;
+  for (int factors = 0; factors < exponent; ++factors) {
+    if (__builtin_mul_overflow(power, static_cast<std::uint64_t>(base), &power))
+      return std::nullopt;
+  }
+  return static_cast<double>(power);
+}
+
 }  // namespace
 
 std::optional<double> fixed_point_power(double base, double exponent) {
@@ -164,7 +177,8 @@ std::optional<double> fixed_point_power(double base, double exponent) {
   if (base == 0 && !std::signbit(base) && exponent > 0) return 0.0;
   if (!std::isnormal(base) || (base < 0 && exponent != std::floor(exponent))) return std::nullopt;
   static const PowerTables tables;
-  const auto magnitude = rounded_exp2(scaled_by(logarithm_of(base, tables), exponent), tables);
+  auto magnitude = rounded_exp2(scaled_by(logarithm_of(base, tables), exponent), tables);
+  if (!magnitude) magnitude = integer_power(std::abs(base), exponent);
   if (!magnitude) return std::nullopt;
   return base < 0 && static_cast<std::int64_t>(exponent) % 2 != 0 ? -*magnitude : *magnitude;
 }

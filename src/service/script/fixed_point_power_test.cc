@@ -74,10 +74,14 @@ TEST_F(FixedPointPower, AgreesWithMpfrOnSpecialArguments) {
 }
 
 // These cubes are odd and have 54 bits, so each lies exactly between two doubles.
-TEST_F(FixedPointPower, DeclinesEveryTie) {
+TEST_F(FixedPointPower, DecidesOnlyTheTiesOfIntegers) {
   for (int base = 210'001; base < 212'000; base += 2) {
-    ASSERT_FALSE(fixed_point_power(base, 3)) << base;
+    ASSERT_FALSE(fixed_point_power(base / 2.0, 3)) << base;
+    compare(base, 3);
+    compare(-1024.0 * base, 3);
   }
+  compare(10, 23);
+  EXPECT_EQ(declined_, 0);
 }
 
 }  // namespace
