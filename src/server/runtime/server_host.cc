@@ -199,7 +199,7 @@ bool ServerHost::stop_unless_stuck() {
   }
   has_saved_steps_ = false;
   // The last sync happens here, because nothing watches the destructor.
-  if (!failed_ && !writing_.running_task()) write(true, {});
+  if (!failed_ && watch_.stuck().other == Duration(0)) write(true, {});
   while (!signing_.stop_within(kStopPoll) || !verifying_.stop_within(kStopPoll) ||
          !verifying_clients_.stop_within(kStopPoll) || !writing_.is_idle()) {
     if (watch_.stuck().other > kPatienceAtStop) return false;
