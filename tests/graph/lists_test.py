@@ -186,6 +186,13 @@ class Comments(ListCase):
         self.expect(DOUBT, "## tint\nSteals tokens\n\n- Affected: < 5.7", "## tint\nAll versions", "# tint\n# 5.6.1",
                     "## tint\nMalware: 5.6.1", "## tint\nVersion 5.6.1", "# These are the bad releases of tint:\n5.6.1")
 
+    def test_a_range_raises_a_doubt_at_any_distance(self):
+        self.expect(DOUBT, "# Malicious code in tint (npm)\nAffected versions: < 5.7.0",
+                    "# Malicious code was found in tint\nAll versions are affected",
+                    "# tint was hijacked in versions before 5.7.0", "# tint: backdoor in >= 5.6.0",
+                    "# tint has a backdoor in 5.6.x", "x@1 # tint was hijacked, versions 5.6.0 to 5.6.3",
+                    "# tint steals tokens in 5.6.0 and later")
+
     def test_a_header_keeps_its_meaning(self):
         for table in ("Package,Version,Fixed\ntint,5.6.0,5.6.1", "Package,Fixed version\ntint,5.7.0",
                       "Version;Package\n5.6.1;tint", "Package\tVersion\tCVSS\ntint\t5.6.0\t9.8",
@@ -223,7 +230,12 @@ class FixedVersions(ListCase):
         self.assertEqual(self.answer("tint <5.6.1\nfixed: 5.6.1")["possibly_affected"][0]["reason"],
                          "line 2 calls this version fixed: fixed: 5.6.1")
 
+    def test_several_fixed_versions(self):
+        self.expect(DOUBT, *(f"tint 5.6.0 fixed: 4.1.1{gap}5.6.1" for gap in (" (LTS), ", " / ", "; ", " & ")),
+                    "tint\nfixed:\n - v5.6.1", "# Package,Version,Fixed\ntint,unknown,5.6.1")
+
     def test_bad_versions_stay_corrupt(self):
+        self.expect(SURE, "Malicious update to tint 5.6.1", "Don't upgrade to tint@5.6.1")
         self.expect(SURE, "tint 5.6.1 fixed: 5.6.2", "tint <5.7\nfixed: 5.7.0", "tint 5.6.1\nfixed: 5.6.1",
                     "tint\nx\nfixed: 5.6.1", "tint\nfixed: x@5.6.1", "tint\nfixed: 5.6.1\ntint <5.7",
                     "tint (not fixed in 5.6.1)", "tint 5.6.0 (fixed), 5.6.1", "x 1.0 fixed: 1.1, tint@5.6.1",

@@ -273,7 +273,8 @@ bool fits_columns(std::string_view line, const AdvisoryColumns& columns) {
   const Entries named = read_words(name);
   return !named.empty() && has_letter(name) &&
          std::ranges::all_of(named, &AdvisoryEntry::is_bare) &&
-         std::ranges::none_of(words_in(versions), begins_name);
+         (lower(trim(versions)) == "unknown" ||
+          std::ranges::none_of(words_in(versions), begins_name));
 }
 
 std::vector<std::string_view> words_in(std::string_view text) {

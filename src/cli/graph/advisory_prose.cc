@@ -102,20 +102,44 @@ bool excludes_version(std::string_view word) {
   return word.starts_with('<') || (word.starts_with('>') && !word.starts_with(">="));
 }
 
+// Whether the word is a remark of its own, as in "4.1 (LTS)".
+bool is_remark(ProseWords words, std::size_t index) {
+  return index > 0 && index + 1 < words.size() && gap_before(words, index).ends_with('(') &&
+         gap_before(words, index + 1).starts_with(')') && words[index].find('.') == kNowhere;
+}
+
+bool joins_fixes(ProseWords words, std::size_t index) {
+  return is_remark(words, index) || is_among(words[index], " and or / & later newer higher above ");
+}
+
+// Whether a list of fixed versions ends before this word.
+bool ends_fix(ProseWords words, std::size_t index, char separator, bool has_version) {
+  std::string ends = {'|', separator == ' ' ? '|' : separator};
+  if (!has_version || !is_remark(words, index)) ends += '(';
+  if (!has_version || !is_remark(words, index - 1)) ends += ')';
+  if (!has_version || !is_dotted_version(words[index])) ends += ';';
+  return gap_before(words, index).find_first_of(ends) != kNowhere || excludes_version(words[index]);
+}
+
+// The "t" is what remains of "don't".
+bool denies_fix(std::string_view word) {
+  return is_among(word,
+                  " no not t never yet without partly partially incomplete malicious compromised ");
+}
+
 // Reads the versions that follow a label of `begin` words. Returns the number of words in the whole
 // phrase, or 0 if it has no version. Only a phrase that begins with a package can name further
 // ones.
 std::size_t read_fixed(ProseWords words, std::size_t begin, char separator,
                        std::vector<FixedVersion>& found) {
-  const std::string ends = std::string(";|()") + (separator == ' ' ? ';' : separator);
   const bool is_sure =
       surely_means_fixed(words[0]) && (begin > 1 || gap_before(words, 1).find(": ") != kNowhere);
   const std::string label(is_sure ? "" : words[0]);
   std::string_view package;
   std::size_t size = 0;
   for (std::size_t i = begin; i < words.size(); ++i) {
-    if (gap_before(words, i).find_first_of(ends) != kNowhere || excludes_version(words[i])) break;
-    if (size > 0 && is_among(words[i], " and or later newer higher above ")) {
+    if (ends_fix(words, i, separator, size > 0)) break;
+    if (size > 0 && joins_fixes(words, i)) {
       size = i + 1;
       continue;
     }
@@ -156,9 +180,7 @@ std::vector<FixedVersion> take_fixed_versions(std::string& line, char separator)
     const ProseWords rest =
         std::span(words).subspan(i, std::min(words.size() - i, kMostWordsOfFix));
     const std::size_t label = size_of_fix_label(rest);
-    if (label == 0 ||
-        (i > 0 && is_among(words[i - 1], " no not never yet without partly partially ")))
-      continue;
+    if (label == 0 || (i > 0 && denies_fix(words[i - 1]))) continue;
     const std::size_t size = read_fixed(rest, label, separator, found);
     if (size == 0) continue;
     // Quotes stay, because they may enclose a cell.
@@ -170,6 +192,23 @@ std::vector<FixedVersion> take_fixed_versions(std::string& line, char separator)
     i += size - 1;
   }
   return found;
+}
+
+bool states_range(std::string_view text) {
+  std::string_view before = "the";
+  bool has_version = false;
+  for (const std::string_view word : parts_of(text, " \t,;|\"'`()[]:")) {
+    const std::string_view rest = without_operator(word);
+    const bool is_open = rest.data() != word.data() || word.ends_with('+') ||
+                         rest.ends_with(".x") || rest.ends_with(".*");
+    const bool is_bound = without_operator(before).empty() || is_range_word(before);
+    if (is_dotted_version(rest) && (is_open || is_bound)) return true;
+    if (has_version && is_among(word, " later earlier newer older above below ")) return true;
+    if (is_among(before, " all any every ") && is_among(word, " version versions ")) return true;
+    has_version |= is_dotted_version(rest);
+    before = word;
+  }
+  return false;
 }
 
 bool has_version_beside(std::string_view name, std::string_view text) {

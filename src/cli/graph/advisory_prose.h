@@ -21,4 +21,8 @@ std::vector<FixedVersion> take_fixed_versions(std::string& line, char separator)
 // versions of tint" do. `name` is a view into `text`.
 bool has_version_beside(std::string_view name, std::string_view text);
 
+// Whether the text covers versions that it does not spell out, as "< 5.7", "5.6.x", "5.6 and later"
+// and "all versions" do.
+bool states_range(std::string_view text);
+
 }  // namespace steward::cli

@@ -10,6 +10,7 @@
 
 #include "accountability/import/alias.h"
 #include "accountability/import/plain_text.h"
+#include "accountability/import/version.h"
 #include "cli/graph/advisory.h"
 #include "cli/graph/graph_input.h"
 #include "process/output.h"
@@ -192,6 +193,7 @@ struct ListMarker {
   std::size_t last_quoted = 0;               // the number of a line
   // A header in a comment may be prose, so it applies only to the lines that fit it.
   std::optional<AdvisoryColumns> commented_table = {};
+  bool comment_has_range = false;
   // The packages that comments have named since the last entry, and whether a heading did.
   std::map<std::string, bool> topics = {};
   std::vector<OpenEntry> open_entries = {};  // A later line may name their fixed versions.
@@ -285,7 +287,7 @@ struct ListMarker {
     if (name.size() > kMaxNameBytes || names.packages().count_alike(name) == 0 ||
         !may_look_up(name))
       return;
-    if (has_version_beside(name, comment)) return doubt(name, nullptr);
+    if (comment_has_range || has_version_beside(name, comment)) return doubt(name, nullptr);
     doubt(name, &free_numbers);
     if (names.packages().versions_of(name, {}).empty()) return;
     topics[std::string(name)] |= is_heading;
@@ -337,11 +339,18 @@ struct ListMarker {
   void doubt_topics(bool has_loose_version) {
     const bool is_comment = comment.size() == line.size();
     const bool gives_versions = has_loose_version && !is_comment;
+    const bool gives_range = gives_versions && !topics.empty() && states_range(line);
     work += 16 * topics.size();
     for (const auto& [name, is_from_heading] : topics) {
       if (is_from_heading || gives_versions)
-        doubt(name, is_from_heading && gives_versions ? nullptr : &numbers);
+        doubt(name, gives_range || (is_from_heading && gives_versions) ? nullptr : &numbers);
     }
+  }
+
+  // Whether the line writes the name in a form that no English word has.
+  bool is_identifier(const std::string& name) const {
+    return name.find('/') != kNowhere || line.find(name + "@") != kNowhere ||
+           line.find(name + "==") != kNowhere;
   }
 
   // "and later", "Affected 5.7" and a version that no entry used may widen the previous entries.
@@ -349,8 +358,7 @@ struct ListMarker {
   void doubt_previous(const AdvisoryLine& read, const WordSet& unused) {
     const auto named = std::ranges::find_if(read.entries, has_letter, &AdvisoryEntry::package);
     const std::string first = named == read.entries.end() ? "" : named->package;
-    const bool has_identifier = first.find('/') != kNowhere || line.find(first + "@") != kNowhere ||
-                                line.find(first + "==") != kNowhere;
+    const bool has_identifier = is_identifier(first);
     const bool is_label =
         is_keyword(first) || (!numbers.empty() && AdvisoryColumns::is_title(first));
     const bool widens =
@@ -426,8 +434,11 @@ struct ListMarker {
       if (!fixed.label.empty()) mark(fixed.label + "=" + fixed.version, "", true);
       note_fixed(fixed);
     }
-    if (has_letter(line)) last_label = line.ends_with(':') ? excerpt_of(line) : "";
-    if (!has_letter(line) && !line.empty()) remark = last_label + " " + line;
+    const bool has_words = std::ranges::any_of(words_in(line), [](std::string_view word) {
+      return has_letter(word) && !is_plain_version(word.substr(0, word.find('.')));
+    });
+    if (has_words) last_label = line.ends_with(':') ? excerpt_of(line) : "";
+    if (!has_words && !line.empty()) remark = last_label + " " + line;
     for (const FixedVersion& fixed : take_fixed_versions(remark, ' ')) note_fixed(fixed);
   }
 
@@ -454,6 +465,7 @@ struct ListMarker {
       mark_entries(read, line.substr(line.size() - comment_bytes));
     }
     comment = std::string_view(line).substr(line.size() - comment_bytes);
+    comment_has_range = states_range(comment);
     is_heading = text.empty() && parts_of(comment, " \t#").size() <= kMostWordsOfPhrase;
     if (!read.is_understood && bad.unread_count++ < kMostUnreadLines)
       bad.unread.push_back({number, excerpt_of(whole)});
