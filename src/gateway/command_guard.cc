@@ -10,6 +10,8 @@ namespace {
 
 // After its first moments, a gateway that cannot reach the cluster goes by its password file.
 constexpr Duration kTimeToConnect = 1s;
+// It waits longer before it refuses a password, because the rules may have that one.
+constexpr Duration kTimeBeforeRefusal = 5s;
 
 bool is_for_admins(const kv::CommandSpec& spec) { return kv::has_word(spec.categories, "admin"); }
 
@@ -18,8 +20,10 @@ bool is_for_admins(const kv::CommandSpec& spec) { return kv::has_word(spec.categ
 bool CommandGuard::must_wait(const kv::CommandSpec& spec, const kv::Command& command) {
   const auto given = credentials_in(spec.name, command);
   if (!given) return is_for_admins(spec) && awaits_rules();
-  if (!shared_.permissions.is_known && is_in_password_file(shared_, *given)) {
-    return Clock::now() < shared_.started + kTimeToConnect;
+  if (!shared_.permissions.is_known && given->user == kv::kDefaultUser &&
+      shared_.passwords() != nullptr) {
+    const bool is_in_file = is_in_password_file(shared_, *given);
+    return Clock::now() < shared_.started + (is_in_file ? kTimeToConnect : kTimeBeforeRefusal);
   }
   return awaits_rules() ||
          (!session_.in_transaction && awaits_password_check(shared_, session_, *given));

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/bytes.h"
 #include "common/result.h"
 #include "service/audit/audit.pb.h"
 #include "service/kv/key_type.h"
