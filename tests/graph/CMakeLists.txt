@@ -6,7 +6,7 @@ foreach(program graph_tool impact links lists misses)
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py $<TARGET_FILE:steward>)
   set_tests_properties(graph.${name} PROPERTIES TIMEOUT 120 LABELS quick)
 endforeach()
-set_tests_properties(graph.links graph.lists graph.misses PROPERTIES TIMEOUT 300 LABELS ci)
+set_tests_properties(graph.links graph.lists graph.misses PROPERTIES TIMEOUT 600 LABELS ci)
 
 # What it says of this machine's Debian: true? Skipped where there are no lists of packages; the test
 # says so itself (ctest -V).

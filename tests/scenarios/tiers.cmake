@@ -10,7 +10,6 @@ set(ci_scenarios
   Amnesia.AServerWithAnOldBackupKnowsIt
   Amnesia.OneAfterTheOtherForgets
   BadCarriers.ThatLieAreReplacedWithinTheBound
-  ByzantineSeeds.ThreeSites
   CatchUp.*
   CatchUp/CopiesThatCross.*
   CatchUp/TrustedUnderLoad.*
@@ -93,7 +92,6 @@ set(ci_scenarios
   StewardSeeds.ThreeSitesOfFour
   Stores/InterruptedRecovery.*
   Stores/RaiseDuringRecovery.*
-  Swarm.FlatPaxosOf3
   ThreeSites.AnswersOfLiarsDoNotReachClients
   ThreeSites.EquivocatingLeadersDoNotDivideSites
   ThreeSites.FalseAccusationsFallBack
@@ -109,10 +107,8 @@ set(ci_scenarios
   TrustedSite.CompromisedTrustedNodesDoNotHarmOtherSitesUnderWidePbft
   Users/Failover.TakesTheTimeOutAndLittleMore/2
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle
-  WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PbftOverSingle
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PbftOverSingle
-  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPbft
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PbftOverSingle
   WideViews/EachComposition.NoneIsReplacedWithoutNeed/PaxosOverPbft
@@ -123,6 +119,7 @@ set(ci_scenarios
 set(soak_scenarios
   Accountability.SitesAgreeOnTheGraph
   ByzantineSeeds.OneSite
+  ByzantineSeeds.ThreeSites
   CatchUp/FullLink.*
   CatchUp/LongQueue.*/LargeValues
   CatchUp/NeglectedSite.*
@@ -166,6 +163,7 @@ set(soak_scenarios
   StewardCatchUp.*NineTenths*
   StewardCatchUp.Survives*
   StewardLiveness.AServerThatWasAwayCatchesUpWhateverOldCheckpointsItIsShown
+  Swarm.FlatPaxosOf3
   Swarm.FlatPaxosOf5
   Swarm.FlatPbftOf10
   Swarm.FlatPbftOf4
@@ -194,6 +192,8 @@ set(soak_scenarios
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverPaxos
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverPbft
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PbftOverSingle
+  WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPbft
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPaxos
-  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPbft)
+  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPbft
+  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPaxos)
