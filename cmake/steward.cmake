@@ -93,6 +93,7 @@ function(steward_test name)
   endif()
   cmake_parse_arguments(arg "JOINED" "HEADERS" "SOURCES;DEPS;CI;SOAK" ${ARGN})
   add_executable(${name}_test ${arg_SOURCES})
+  set_target_properties(${name}_test PROPERTIES STEWARD_IS_TEST ON)
   if(arg_JOINED)
     steward_join(${name}_test)
   endif()
@@ -104,6 +105,14 @@ function(steward_test name)
   _steward_tier(${name} quick "*" "${arg_CI};${arg_SOAK}")
   _steward_tier(${name} ci "${arg_CI}" "${arg_SOAK}")
   _steward_tier(${name} soak "${arg_SOAK}" "")
+endfunction()
+
+# steward_fail_on_violations(LIBRARY): the library holds the simulator. In every test program that links
+# it, even through another library, a violation fails the running test (sim/testing/violations.h).
+function(steward_fail_on_violations library)
+  set(source ${PROJECT_SOURCE_DIR}/src/sim/testing/violations.cc)
+  target_sources(${library} INTERFACE
+    $<BUILD_INTERFACE:$<$<BOOL:$<TARGET_PROPERTY:STEWARD_IS_TEST>>:${source}>>)
 endfunction()
 
 function(_steward_tier name tier included excluded)

@@ -45,5 +45,6 @@ target_link_libraries(steward_public_server INTERFACE steward_public_client)
 # It takes the other rooms from the first.
 steward_shared(sim steward-sim simulation.cc)
 target_link_libraries(steward_public_sim PUBLIC steward_public_client PRIVATE steward_sim)
+steward_fail_on_violations(steward_public_sim)
 
 steward_test(library SOURCES simulation_test.cc DEPS steward::sim fmt::fmt)

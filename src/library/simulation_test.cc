@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "sim/testing/violations.h"
+
 namespace steward {
 namespace {
 
@@ -44,6 +46,7 @@ TEST(Simulate, AServiceWithRecordsAndEqualUpdatesPasses) {
 }
 
 TEST(Simulate, OneThatIsNoFunctionOfItsCallsIsFound) {
+  sim::expect_violation("");  // Servers that differ break many promises.
   std::uint64_t outside = 0;
   const Error error = simulate(tally(&outside)).error();
   EXPECT_EQ(error.code, ErrorCode::kUnhealthy);

@@ -15,9 +15,7 @@ MeasureOptions with_writers(std::uint32_t clients) {
 }
 
 Measurement measured(const ClusterConfig& config, const MeasureOptions& options) {
-  Measurement found = measure(config, options).value();
-  EXPECT_EQ(found.violations, std::vector<std::string>{});
-  return found;
+  return measure(config, options).value();
 }
 
 // The wide-area and local rounds of the papers' table 2.

@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "sim/cluster/flat.h"
 #include "sim/seeds.h"
+#include "sim/testing/violations.h"
 
 namespace steward::sim {
 namespace {
@@ -46,6 +47,8 @@ TEST(RunSeeds, ClosesWithTheCounts) {
 }
 
 TEST(RunSeeds, TellsHowToReplayWhatFailed) {
+  expect_violation("progress:");
+  allow_violation("liveness:");
   Sweep sweep = sweep_of("paxos/3", 7, 7);
   sweep.options.settle = Duration(0);
   sweep.options.bound = Duration(0);  // nobody is answered in no time

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "sim/cluster/flat.h"
+#include "sim/testing/violations.h"
 
 namespace steward::sim {
 namespace {
@@ -74,6 +75,7 @@ void planted(World& world) {
 }
 
 TEST(Shorten, FindsTheFaultsBehindAPlantedViolation) {
+  expect_violation("planted:");
   const ClusterConfig config = *flat_cluster("pbft/4");
   RunOptions options = long_run();
   options.duration = 10s;

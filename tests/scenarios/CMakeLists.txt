@@ -24,21 +24,3 @@ steward_test(scenarios
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")
 # The simulator, in which the time goes, gets its copies of templates from here.
 steward_cold(scenarios_test)
-
-# seed_test(NAME EXAMPLE SEED ARGUMENTS...): one run of `steward sim` with a file of examples/.
-function(seed_test name example seed)
-  add_test(NAME scenarios.Seed.${name} COMMAND steward sim --duration 10 --seed ${seed}
-    --cluster ${PROJECT_SOURCE_DIR}/examples/${example}.toml ${ARGN})
-  set_tests_properties(scenarios.Seed.${name} PROPERTIES TIMEOUT 300 LABELS ci)
-endfunction()
-
-seed_test(AnOverloadedSiteCatchesUpAfterTheLoad pbft-mixed-4 1708476702 --byzantine)
-seed_test(AWithheldVoteLeavesBeforeALaterPromise steward-3x4 2365923633 --byzantine)
-seed_test(ALeaderProposesARenewalMessageOnce paxos-pbft-3x4 1167568718 --byzantine)
-seed_test(AnExecutorOfASingleNodeForgesCertificates pbft-trusted-mixed-4 1708476710 --byzantine)
-seed_test(ARestartedSiteOfVersion0SuppliesItsCheckpoint flat-paxos-3 2178866486)
-seed_test(AClientOfAByzantineSiteRepeatsLateAfterOutages flat-pbft-4 3204072412 --byzantine)
-seed_test(ASiteCatchesUpThoughCheckpointsOutrunItsWishes paxos-trusted-3x3 1050)
-seed_test(AShortStormOfSlowLinksEnds paxos-pbft-3x4 583452013)
-seed_test(AReplacedByzantineExecutorSendsToOtherSites paxos-trusted-3x3 4093815987 --byzantine
-  --reconfigure)

@@ -128,7 +128,6 @@ class Accountability : public WorldCase {
   void finish() {
     world_->stop_clients();
     EXPECT_TRUE(world_->settle(60s)) << where_they_are();
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
     EXPECT_GT(operator_->adopted(), 3U);
     EXPECT_GT(operator_->left_out(), 0U);
     EXPECT_EQ(operator_->refused(), 0U);

@@ -51,7 +51,6 @@ TEST_P(BadClients, WithSeveralUpdatesForOneTimestampHarmNobody) {
   for (const auto& client : world_->client_pool().bad_clients()) EXPECT_GT(client->answered(), 20U);
   world_->stop_clients();
   EXPECT_TRUE(world_->settle(10s)) << where_they_are();
-  EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
   for (const auto& [id, machine] : world_->machines()) {
     EXPECT_EQ(status(id).local_view(), 0U) << to_string(id);
     EXPECT_EQ(status(id).wide_view(), 0U) << to_string(id);

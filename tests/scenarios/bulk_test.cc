@@ -57,7 +57,6 @@ class BulkCase : public WorldCase {
   void expect_the_first_leaders() {
     world_->stop_clients();
     EXPECT_TRUE(world_->settle(30s));
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
     for (const auto& [id, machine] : world_->machines()) {
       ASSERT_EQ(status(id).local_view() + status(id).wide_view(), 0U) << where_they_are();
     }
@@ -225,7 +224,6 @@ class FastLinks : public testing::Test {
                                     [this](const auto& result) { written_ += result ? 1U : 0U; });
     }
     while (written_ < burst_ && world_->now() - start < 20s) world_->run_for(10ms);
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
     return world_->now() - start;
   }
 

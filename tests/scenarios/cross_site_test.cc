@@ -29,7 +29,6 @@ class CrossSiteAnswers : public testing::TestWithParam<NamedCluster> {
   void expect_right_answers(Duration duration) {
     world_->start_clients();
     world_->run_for(duration);
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
     EXPECT_GE(victims().update_latencies().size(), 2U);
     EXPECT_GE(victims().read_latencies().size(), 2U);
     EXPECT_EQ(victims().failed(), 0U);

@@ -5,6 +5,7 @@
 #include "common/probe.h"
 #include "sim/checks/liveness.h"
 #include "sim/testing/clusters.h"
+#include "sim/testing/violations.h"
 
 namespace steward::sim {
 namespace {
@@ -45,28 +46,24 @@ class Fairness : public testing::Test {
 
 TEST_F(Fairness, IsKeptWhereServersReplaceALeaderThatPassesOverAClient) {
   EXPECT_TRUE(passes_with(kFair));
-  EXPECT_EQ(violations(), std::vector<std::string>{});
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
 }
 
 // Such as one user of a gateway: its other users are served at once.
 TEST_F(Fairness, IsKeptWhereServersReplaceALeaderThatPassesOverASession) {
   EXPECT_TRUE(passes_with(kFair, 1));
-  EXPECT_EQ(violations(), std::vector<std::string>{});
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
 }
 
 TEST_F(Fairness, IsKeptForASessionInVersion7) {
   rules_ = 7;
   EXPECT_TRUE(passes_with(kFair, 1));
-  EXPECT_EQ(violations(), std::vector<std::string>{});
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
 }
 
 TEST_F(Fairness, IsKeptWhereServersReplaceARepresentativeThatPassesOverAClient) {
   wide_ = WideProtocol::kSteward;
   EXPECT_TRUE(passes_with(kFair));
-  EXPECT_EQ(violations(), std::vector<std::string>{});
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
 }
 
@@ -75,15 +72,14 @@ TEST_F(Fairness, IsKeptByTheTimerOfARepresentativeInVersion7) {
   wide_ = WideProtocol::kSteward;
   (void)take_probe_counts();
   EXPECT_TRUE(passes_with(kFair));
-  EXPECT_EQ(violations(), std::vector<std::string>{});
   EXPECT_GT(take_probe_counts().at("representative suspected of censoring"), 0U);
 }
 
 TEST_F(Fairness, IsFoundViolatedInVersion7WhereNobodyWatchesTheLeader) {
+  expect_violation("fairness:");
   rules_ = 7;
   EXPECT_FALSE(passes_with(3600s));
   ASSERT_EQ(violations().size(), 1U);
-  EXPECT_EQ(violations()[0].substr(0, violations()[0].find(':')), "fairness");
   EXPECT_GT(world_->checker().updates_executed(), 100U) << "of the others";
 }
 
@@ -106,7 +102,6 @@ TEST(FairnessUnderOverload, EverySiteGetsItsShare) {
         << "site " << site;
   }
   EXPECT_EQ(world->machine({0, 0}).server().status().wide_view(), 0U);
-  EXPECT_EQ(world->checker().violations(), std::vector<std::string>{});
 }
 
 }  // namespace

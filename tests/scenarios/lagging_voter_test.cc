@@ -83,7 +83,6 @@ class SiteWithLaggingVoter : public WorldCase {
     world_->inject(Crash{{site_, kFaulty}});
     world_->inject(Restart{{site_, kLagging}});
     EXPECT_TRUE(reach([this](const auto& now) { return now.local_stable() > window_end(); }));
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
   }
 
   static constexpr ServerIndex kFaulty = 2;

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/testing/violations.h"
 #include "sim/testing/world_case.h"
 #include "wire/pace.pb.h"
 
@@ -60,7 +61,6 @@ class PaceCase : public WorldCase {
   }
 
   void begin_idle(ClusterConfig config, WorldOptions options) {
-    expect_no_violations();
     config_ = std::move(config);
     options.workload.spread = 3 * longest_latency(config_);
     world_ = *World::make(config_, options);
@@ -71,11 +71,9 @@ class PaceCase : public WorldCase {
   // A site has only one client key, so a second client borrows that of a bad client which is never
   // started. That bad client then reports the answers as unexpected, which is no fault.
   const crypto::Signer& borrow_key() {
-    has_lent_key_ = true;
+    allow_violation("exactly once: a bad client is told what it did not ask");
     return *world_->keys().bad_clients.at(0);
   }
-
-  void TearDown() override { expect_no_violations(); }
 
   // --- Running and measuring
 
@@ -273,18 +271,9 @@ class PaceCase : public WorldCase {
   }
 
  private:
-  void expect_no_violations() {
-    if (!world_) return;
-    std::vector<std::string> violations = world_->checker().violations();
-    if (has_lent_key_)
-      std::erase(violations, "exactly once: a bad client is told what it did not ask");
-    EXPECT_EQ(violations, std::vector<std::string>{});
-  }
-
   double baseline_ = 0;
   Duration highest_debt_{0};
   bool is_releasing_ = false;
-  bool has_lent_key_ = false;
 };
 
 }  // namespace steward::sim

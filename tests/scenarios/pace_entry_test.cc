@@ -90,7 +90,6 @@ class PaceOfEntry : public WorldCase {
       EXPECT_TRUE(server == attacker.server || !is_avoided(server)) << server;
     }
     EXPECT_EQ(status({kSite, 0}).wide_view(), 0U);
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
   }
 
   std::uint32_t gathered_ = 0;

@@ -90,10 +90,7 @@ class StewardPace : public WorldCase {
     return all;
   }
 
-  void TearDown() override {
-    EXPECT_EQ(status({0, 1}).wide_view(), 0U);
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
-  }
+  void TearDown() override { EXPECT_EQ(status({0, 1}).wide_view(), 0U); }
 };
 
 TEST_F(StewardPace, ALeaderThatIsSlowForEverybodyGoesAlone) {

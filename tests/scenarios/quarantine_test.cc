@@ -118,10 +118,7 @@ class EpochRecovery : public ReturningSiteCase {
     expect_to_stand_in_for(2, site);
   }
 
-  void TearDown() override {
-    EXPECT_EQ(broken_silence_, std::set<std::string>());
-    ReturningSiteCase::TearDown();
-  }
+  void TearDown() override { EXPECT_EQ(broken_silence_, std::set<std::string>()); }
 
  private:
   // A server in quarantine may ask and answer its questions, and give parts of its snapshots.

@@ -36,13 +36,6 @@ inline ClusterConfig cluster_around(SiteId site, LocalProtocol local = LocalProt
 
 class ReturningSiteCase : public testing::Test {
  protected:
-  // No run may break a rule of the checker.
-  void TearDown() override {
-    if (world_) {
-      EXPECT_EQ(world_->checker().violations(), std::vector<std::string>());
-    }
-  }
-
   std::uint32_t epoch() const { return world_->chain().current().number; }
   std::vector<ServerId> members_of(SiteId site) const { return world_->cluster().servers_of(site); }
   wire::StatusReply status(ServerId id) {

@@ -49,10 +49,6 @@ class AsksAgainAndAgain final : public Strategy {
 
 class LostShare : public WorldCase {
  protected:
-  void TearDown() override {
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
-  }
-
   static ClusterConfig bls_cluster(std::size_t sites, Duration interval) {
     ClusterConfig config = test_cluster(sites, 4);
     config.crypto.scheme = "bls12-381";

@@ -6,6 +6,7 @@
 #include "protocol/site/site_vote.h"
 #include "service/kv/kv.pb.h"
 #include "sim/testing/clusters.h"
+#include "sim/testing/violations.h"
 #include "sim/world.h"
 
 namespace steward::sim {
@@ -100,7 +101,6 @@ class LostSite : public testing::Test {
     world_->heal();
     world_->stop_clients();
     EXPECT_TRUE(world_->settle(120s));
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>());
   }
   // Site 2 is off while writes are acknowledged, and site 1 forgets them. Site 0, which alone has
   // them, goes off `overlap` after that one is back, and site 2 comes on.
@@ -236,10 +236,10 @@ TEST_F(LostSite, SignsWithSharesThatWereRenewedAndRenewsThemAgain) {
 
 // What that is for; and a new program alone changes no step of a site.
 TEST_F(LostSite, ByOlderRulesMakesASecondHistory) {
+  expect_violation("");  // A second history breaks many promises.
   make(test_cluster(3, 1, LocalProtocol::kSingle), 1, 1);
   leave_only_those_that_do_not_know(Disks::kBackups, 1s);
   EXPECT_EQ(status(1).site_silence(), wire::SITE_VOTES);
-  EXPECT_FALSE(world_->checker().violations().empty());
 }
 
 TEST_F(LostSite, WaitsForTheSiteThatKnowsBetterHoweverOftenItIsStarted) {

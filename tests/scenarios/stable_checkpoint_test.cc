@@ -45,10 +45,6 @@ class StableCheckpoint : public WorldCase {
     strike<Crash>(servers);
     strike<Restart>(servers);
   }
-
-  void TearDown() override {
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
-  }
 };
 
 class StableCheckpointOf : public StableCheckpoint,

@@ -6,6 +6,7 @@
 #include "crypto/merkle.h"
 #include "service/kv/kv.pb.h"
 #include "sim/checks/steward_words.h"
+#include "sim/testing/violations.h"
 #include "sim/testing/world_case.h"
 #include "wire/site.pb.h"
 
@@ -79,7 +80,6 @@ class StewardLiveness : public WorldCase {
   void finish() {
     world_->stop_clients();
     EXPECT_TRUE(world_->settle(60s)) << where_they_are();
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
   }
 };
 
@@ -319,6 +319,8 @@ TEST_F(StewardLiveness, WhatHasExpiredUnderOlderRulesIsWaitedForByNobody) {
   world_ = *World::make(config_, options);
   world_->start_clients();
   world_->client_pool().bad_clients()[0]->stop();
+  // The test borrows the key of the bad client, which does not expect the answers.
+  allow_violation("exactly once: a bad client is told what it did not ask");
   const auto key = make_keys(config_, Crypto::kIdeal, 1, 1)->bad_clients[0];
   const wire::Domain domain = world_->corruption().seal_of(0).domain;
   const auto ask = [&](ServerId to, std::uint64_t session, std::uint64_t timestamp,
@@ -359,7 +361,6 @@ TEST_F(StewardLiveness, WhatHasExpiredUnderOlderRulesIsWaitedForByNobody) {
   ask(alone, 30, 1, large, 1);
   world_->run_for(5s);
   EXPECT_GT(status(alone).keys(), keys) << "it has room again";
-  // What was asked in its name here a bad client takes for a violation.
   world_->stop_clients();
   EXPECT_TRUE(world_->settle(60s)) << where_they_are();
 }

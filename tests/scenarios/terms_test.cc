@@ -33,10 +33,6 @@ class TermsOfVersion7 : public TermsCase, public testing::WithParamInterface<Nam
     world_->run_for(time);
     return updates() - before;
   }
-
-  void TearDown() override {
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
-  }
 };
 
 TEST_P(TermsOfVersion7, LeaveASlowLeaderOnlyItsShareOfTheTime) {

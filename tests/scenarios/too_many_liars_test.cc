@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "sim/testing/violations.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {
@@ -12,6 +13,11 @@ namespace {
 
 class TooManyLiars : public WorldCase {
  protected:
+  // Only what servers and sites agree on may break, and what follows from that.
+  void SetUp() override {
+    for (const char* kind : kDisagreement) allow_violation(std::string(kind) + ":");
+  }
+
   void make(const ClusterConfig& config, std::uint64_t seed = 1) {
     config_ = config;
     WorldOptions options;
@@ -27,15 +33,6 @@ class TooManyLiars : public WorldCase {
 
   bool correct(ServerId id) const { return !world_->checker().distrusts(id); }
 
-  // Nothing is broken but what servers and sites agree on, and what follows from that.
-  void expect_only_disagreement() {
-    for (const std::string& what : violations_) {
-      const bool bearable = std::any_of(
-          std::begin(kDisagreement), std::end(kDisagreement),
-          [&what](const char* kind) { return what.starts_with(std::string(kind) + ":"); });
-      EXPECT_TRUE(bearable) << what;
-    }
-  }
   bool disagree() const {
     return std::any_of(violations_.begin(), violations_.end(), [](const std::string& what) {
       return what.starts_with("agreement:") || what.starts_with("one site:");
@@ -90,7 +87,6 @@ TEST_F(TooManyLiars, InASiteLeaveProofsAgainstItsLeader) {
   }
   restart();
   EXPECT_TRUE(holds_proof({0, 2}, false, 0));
-  expect_only_disagreement();
 }
 
 TEST_F(TooManyLiars, WhichAreAllOfASiteLeaveProofsAgainstIt) {
@@ -103,7 +99,6 @@ TEST_F(TooManyLiars, WhichAreAllOfASiteLeaveProofsAgainstIt) {
     expect_proof_against_site(0);
     restart();
     expect_proof_against_site(0);
-    expect_only_disagreement();
   }
 }
 
@@ -122,7 +117,6 @@ TEST_F(TooManyLiars, WhichAreTwoOfFourSitesLeaveProofsAgainstTheOneThatLed) {
     expect_proof_against_site(0);
     restart();
     expect_proof_against_site(0);
-    expect_only_disagreement();
   }
 }
 
@@ -134,7 +128,6 @@ TEST_F(TooManyLiars, WhoAreTwoEachDoNoOtherHarm) {
     world_->corruption().make_twins({0, 1}, 3600s);
     world_->run_for(6s);
     restart();
-    expect_only_disagreement();
   }
 }
 
@@ -147,7 +140,6 @@ TEST_F(TooManyLiars, DoNoOtherHarmWhateverTheyDo) {
     SCOPED_TRACE(testing::PrintToString(world_->corruption().corrupt_at_random()));
     world_->run_for(5s);
     restart();
-    expect_only_disagreement();
   }
 }
 

@@ -1,6 +1,7 @@
 // Sites with trusted nodes while their executors misbehave, lag or fail.
 #include "server/trusted/pace.h"
 #include "service/kv/kv.pb.h"
+#include "sim/testing/violations.h"
 #include "trusted_case.h"
 
 namespace steward::sim {
@@ -242,6 +243,8 @@ TEST_F(TrustedSite, CompromisedTrustedNodesDoNotHarmOtherSitesUnderWidePbft) {
 }
 
 TEST_F(TrustedSite, CompromisedTrustedNodesBreakAgreementUnderWidePaxos) {
+  expect_violation("agreement:");
+  allow_violation("");  // Other promises rest on agreement.
   WorldOptions options;
   options.beyond_tolerance = true;
   make_with(trusted(3), options);

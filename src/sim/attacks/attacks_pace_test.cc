@@ -20,9 +20,6 @@ class TimingAttack : public WorldCase {
               world_->after(delay, std::move(work));
             }};
   }
-  void TearDown() override {
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
-  }
 };
 
 TEST_F(TimingAttack, ASteeredLeaderHasAConstantDebtAndKeepsItsRole) {

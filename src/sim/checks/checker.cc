@@ -4,6 +4,7 @@
 
 #include "common/features.h"
 #include "sim/checks/steward_words.h"
+#include "sim/checks/violation_observer.h"
 #include "sim/exemptions.h"
 #include "wire/client.pb.h"
 #include "wire/offence.h"
@@ -14,7 +15,11 @@ namespace {
 constexpr std::size_t kMaxViolations = 20;   // the first ones tell
 constexpr std::size_t kMaxSlots = 16 << 10;  // votes of one server that are remembered
 
+ViolationObserver violation_observer = nullptr;
+
 }  // namespace
+
+void observe_violations(ViolationObserver observer) { violation_observer = observer; }
 
 Checker::Checker(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain,
                  std::unique_ptr<StateMachine> reference, std::size_t most_sessions)
@@ -40,6 +45,8 @@ Checker& Checker::begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys,
 
 void Checker::violation(std::string what) {
   if (&first_ != this) return first_.violation(std::move(what));
+  // The observer comes first, because `hear_` may end the process.
+  if (violation_observer != nullptr) violation_observer(what);
   if (hear_) hear_(what);
   if (violations_.size() < kMaxViolations) violations_.push_back(std::move(what));
 }

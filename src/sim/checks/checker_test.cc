@@ -5,6 +5,7 @@
 
 #include "client/client.h"
 #include "crypto/ideal.h"
+#include "sim/testing/violations.h"
 #include "wire/client.pb.h"
 
 namespace steward::sim {
@@ -72,18 +73,21 @@ TEST_F(CheckerTest, AcceptsACorrectHistory) {
 }
 
 TEST_F(CheckerTest, NoticesDifferentBatches) {
+  expect_violation("agreement:");
   execute({0, 0}, 1, {update(1, "a")});
   execute({1, 0}, 1, {update(1, "b")});
   EXPECT_EQ(found(), "agreement");
 }
 
 TEST_F(CheckerTest, NoticesDifferentStates) {
+  expect_violation("agreement:");
   checker_.server_at({0, 0}, 5, crypto::sha256("a"));
   checker_.server_at({0, 1}, 5, crypto::sha256("b"));
   EXPECT_EQ(found(), "agreement");
 }
 
 TEST_F(CheckerTest, NoticesAServerThatGoesBackWithoutARestart) {
+  expect_violation("order:");
   execute({0, 0}, 1, {});
   execute({0, 0}, 2, {});
   checker_.server_started({0, 0});
@@ -94,6 +98,7 @@ TEST_F(CheckerTest, NoticesAServerThatGoesBackWithoutARestart) {
 }
 
 TEST_F(CheckerTest, NoticesWhoRefusesACorrectServersWord) {
+  expect_violation("no refusal:");
   checker_.distrust({0, 3});
   checker_.server_refused({0, 0}, {0, 3}, "malformed");
   checker_.server_refused({0, 3}, {0, 0}, "malformed");
@@ -103,12 +108,14 @@ TEST_F(CheckerTest, NoticesWhoRefusesACorrectServersWord) {
 }
 
 TEST_F(CheckerTest, NoticesASequenceThatNobodyExecuted) {
+  expect_violation("order:");
   execute({0, 0}, 1, {});
   execute({0, 0}, 3, {});
   EXPECT_EQ(found(), "order");
 }
 
 TEST_F(CheckerTest, NoticesWhatNoClientSigned) {
+  expect_violation("validity:");
   Bytes forged = update(1, "a");
   forged.back() = static_cast<char>(forged.back() + 1);
   execute({0, 0}, 1, {forged});
@@ -116,6 +123,7 @@ TEST_F(CheckerTest, NoticesWhatNoClientSigned) {
 }
 
 TEST_F(CheckerTest, NoticesWrongRepliesAndRepliesToNothing) {
+  expect_violation("exactly once:");
   execute({0, 0}, 1, {update(1, "a"), update(2, "b"), update(3, "c")});
   checker_.update_completed("a", "1", 1);
   EXPECT_EQ(found(), "");
@@ -131,6 +139,7 @@ TEST_F(CheckerTest, NoticesWrongRepliesAndRepliesToNothing) {
 }
 
 TEST_F(CheckerTest, AnUpdateOutOfTurnDoesNotCount) {
+  expect_violation("exactly once:");
   execute({0, 0}, 1, {update(2, "early")});
   checker_.update_completed("early", "1", 1);
   EXPECT_EQ(found(), "exactly once");
@@ -148,6 +157,7 @@ step::Outgoing prepare(View view, Sequence sequence, const Bytes& digest) {
 }
 
 TEST_F(CheckerTest, NoticesASecondVoteEvenAfterARestart) {
+  expect_violation("one word:");
   checker_.server_sent({0, 0}, prepare(1, 5, "a"));
   checker_.server_sent({0, 0}, prepare(1, 5, "a"));
   checker_.server_sent({0, 0}, prepare(2, 5, "b"));
@@ -159,6 +169,7 @@ TEST_F(CheckerTest, NoticesASecondVoteEvenAfterARestart) {
 }
 
 TEST_F(CheckerTest, NoticesAVoteBelowAPromise) {
+  expect_violation("one word:");
   wire::AgreementMessage body;
   body.mutable_view_change()->set_view(3);
   step::Outgoing promise;
@@ -174,6 +185,7 @@ TEST_F(CheckerTest, NoticesAVoteBelowAPromise) {
 }
 
 TEST_F(CheckerTest, WhatNobodyHeardBeforeARollbackWasNotSaid) {
+  expect_violation("one word:");
   const auto deliver = [this](ServerId server, const step::Outgoing& message) {
     wire::Envelope envelope;
     envelope.set_kind(message.kind);
@@ -198,6 +210,7 @@ TEST_F(CheckerTest, WhatNobodyHeardBeforeARollbackWasNotSaid) {
 
 // In whatever view, and whether or not anybody had heard of it.
 TEST_F(CheckerTest, NoticesAVoteForASlotThatAWipedServerMayHaveVotedFor) {
+  expect_violation("one word:");
   checker_.server_sent({0, 0}, prepare(1, 6, "a"));
   checker_.server_lost_memory({0, 0});
   checker_.server_sent({0, 0}, prepare(2, 7, "b"));
@@ -207,6 +220,7 @@ TEST_F(CheckerTest, NoticesAVoteForASlotThatAWipedServerMayHaveVotedFor) {
 }
 
 TEST_F(CheckerTest, LetsOnlyACopyDropItsViewChange) {
+  expect_violation("no going back:");
   wire::StatusReply changing;
   changing.set_local_view(2);
   changing.set_local_changing(true);
@@ -221,6 +235,7 @@ TEST_F(CheckerTest, LetsOnlyACopyDropItsViewChange) {
 }
 
 TEST_F(CheckerTest, NoticesWhatGoesBackBetweenRestarts) {
+  expect_violation("no going back:");
   wire::StatusReply status;
   status.set_local_view(2);
   checker_.server_status({0, 0}, status);
@@ -234,6 +249,7 @@ TEST_F(CheckerTest, NoticesWhatGoesBackBetweenRestarts) {
 }
 
 TEST_F(CheckerTest, NoticesSlanderOfCorrectServersOnly) {
+  expect_violation("no slander:");
   wire::StatusReply status;
   status.add_evidence()->set_server(1);
   checker_.distrust({0, 1});
@@ -247,6 +263,7 @@ TEST_F(CheckerTest, NoticesSlanderOfCorrectServersOnly) {
 }
 
 TEST_F(CheckerTest, NoticesSlanderOfSites) {
+  expect_violation("no slander:");
   wire::StatusReply status;
   status.add_evidence()->set_site(1);
   checker_.sites().distrust(1);
@@ -258,6 +275,7 @@ TEST_F(CheckerTest, NoticesSlanderOfSites) {
 }
 
 TEST_F(CheckerTest, NoticesAClientThatWaitsMuchLongerThanMost) {
+  expect_violation("fairness:");
   EXPECT_TRUE(checker_.clients_waited({}, 1s));
   EXPECT_TRUE(checker_.clients_waited({1ms, 2ms, 1s}, 1s));
   EXPECT_TRUE(checker_.clients_waited({1s, 2s, 16s}, 1s));  // all are slow

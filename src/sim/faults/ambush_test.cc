@@ -45,7 +45,6 @@ class Ambushed : public testing::Test {
     world_->stop_clients();
     world_->heal();
     EXPECT_TRUE(world_->settle(60s));
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
   }
 
   std::unique_ptr<World> world_;
@@ -152,7 +151,6 @@ TEST(AmbushedRuns, AreTheSameAgain) {
                                   .alone = 2s}});
   const auto once = run(test_cluster(1, kServers), options, plan);
   const auto again = run(test_cluster(1, kServers), options, plan);
-  EXPECT_EQ(once->violations, std::vector<std::string>{});
   EXPECT_EQ(once->trace_hash, again->trace_hash);
   plan.episodes.clear();
   EXPECT_NE(run(test_cluster(1, kServers), options, plan)->trace_hash, once->trace_hash);

@@ -75,7 +75,6 @@ TEST(FaultInjector, ARebuiltSiteIsToldThatAnotherIsGoneOnlyAfterItHasRecovered) 
   world->run_for(1s);
   EXPECT_EQ(world->machine({1, 3}).server().status().site_silence(), wire::SITE_LEARNS);
   EXPECT_TRUE(demand_progress(*world, down, {1s, 30s, 30s}));
-  EXPECT_EQ(world->checker().violations(), std::vector<std::string>());
 }
 
 }  // namespace

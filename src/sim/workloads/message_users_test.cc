@@ -8,6 +8,7 @@
 
 #include "sim/attacks/attacks_messages.h"
 #include "sim/testing/clusters.h"
+#include "sim/testing/violations.h"
 #include "sim/world.h"
 
 namespace steward::sim {
@@ -27,7 +28,6 @@ void expect_more_messages(World& world) {
   world.run_for(30s);
   world.stop_clients();
   EXPECT_TRUE(world.settle(60s));
-  EXPECT_EQ(world.checker().violations(), std::vector<std::string>{});
   EXPECT_GT(users.messages_seen(), before + 50);
 }
 
@@ -39,6 +39,8 @@ TEST(MessageUsers, OneLyingServerMisleadsNobody) {
 
 // The checker is not told of the liars, so it holds the subscribers' view against the cluster.
 TEST(MessageUsers, TheCheckerNoticesTooManyLiars) {
+  expect_violation("messages:");
+  allow_violation("");  // The checker takes the liars for correct servers.
   const auto world = world_with_messages(test_cluster(1, 4));
   std::vector<StrategyPtr> lies;
   lies.push_back(mislead_followers());

@@ -57,7 +57,6 @@ class RedTeam : public WorldCase {
   void finish() {
     world_->stop_clients();
     EXPECT_TRUE(world_->settle(progress_bound(config_, 0s))) << where_they_are();
-    EXPECT_EQ(world_->checker().violations(), std::vector<std::string>{});
     EXPECT_GT(world_->checker().digests_compared(), 0U);
   }
 };
