@@ -44,6 +44,13 @@ bool has_only_executors(const Servers& servers) {
   return !servers.connected().empty() && !servers.best(0, {});
 }
 
+bool are_all_that_answer(const ServerList& servers, const Trust& trust) {
+  for (ServerIndex one = 0; one < trust.servers(); ++one) {
+    if (trust.answers(one) && std::ranges::count(servers, one) == 0) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 Client::Client(Options options)
@@ -150,6 +157,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   request.seen = seen_;
   request.refusals.clear();
   request.refuser.reset();
+  request.evidence = {};
   request.signed_message.reset();
   weigh(request);
 
@@ -197,12 +205,16 @@ void Client::send_update(RequestId id, Request& request, Output& out) {
     avoidances_ = std::min(avoidances_ + 1, kMaxAvoidanceDoublings);
     out.timers.push_back({kForgiveTimer, options_.retry * (1 << avoidances_)});
   }
+  send_copies(id, request, std::move(to), out);
+}
+
+void Client::send_copies(RequestId id, Request& request, ServerList to, Output& out) {
   for (const ServerIndex one : to) note_sent(request, one);
   request.was_sent |= !to.empty();
   request.waits = 0;
   request.looked = servers_.now();
-  const auto doublings = heavy ? 0 : std::min(request.attempts, kMaxDoublings);
-  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry * (1 << doublings)});
+  request.evidence.copy_sent(next_request_);
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
   if (!to.empty()) out.sends.push_back({std::move(to), *request.signed_message, id});
 }
 
@@ -218,31 +230,64 @@ void Client::not_sent(RequestId update, ServerIndex to) {
   servers_.await(to);
 }
 
+// It runs once in every T0, however long the pause is, so that no reply has to move the timer.
 void Client::update_is_late(RequestId id, Request& request, Output& out) {
   if (options_.trust.include_correct(servers_in(request.refusals))) {
-    // Who had its result would have said so.
-    const bool executed = options_.trust.include_correct(
-        servers_where(request.refusals, std::mem_fn(&Refusal::executed)));
-    const Error gone{ErrorCode::kUnknown,
-                     "it was executed, but its answer was lost and too large to be kept"};
-    skip_sessions(request);
-    return complete(id, executed ? gone : unknown("the session expired"), 0, out);
+    return end_refused(id, request, out);
   }
   if (!request.signed_message) return;
   servers_.end_update(id, request.patience > 0);  // The server of a light one fails instead.
   ++request.waits;
-  request.waited += request.patience > 0 ? 1 : 1U << std::min(request.attempts, kMaxDoublings);
+  ++request.waited;
   weigh(request);
-  const bool as_usual = request.attempts == 0 && request.waited < delay_.periods();
-  if (as_usual) steward::probe<"client waits for a slow cluster">();
-  if (as_usual && request.chosen) servers_.failed(*request.chosen);  // it may cause the delay
-  if (as_usual || is_under_way(request, out)) {
+  if (ask_for_missing_replies(id, request, out)) return;
+  if (keeps_waiting(request, out)) {
     request.looked = servers_.now();
     return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
   }
   if (request.chosen) servers_.failed(*request.chosen);
   ++request.attempts;
   send_update(id, request, out);
+}
+
+// A reply suggests that the others know the outcome too. It may be false, so each server's counts
+// only once. Returns whether the update was repeated.
+bool Client::ask_for_missing_replies(RequestId id, Request& request, Output& out) {
+  std::set<ServerIndex> repliers;
+  for (const auto& [server, answer] : request.answers) repliers.insert(server);
+  for (const auto& [server, refusal] : request.refusals) repliers.insert(server);
+  request.tried.insert(repliers.begin(), repliers.end());
+  if (!request.evidence.take_new_replies(repliers.size(), request.patience > 0)) return false;
+  ServerList to = servers_.all_connected();
+  // An executor that has answered may still have to refuse, as refused() explains.
+  std::erase_if(to, [&](ServerIndex one) {
+    return options_.trust.takes_updates(one) ? repliers.contains(one)
+                                             : request.refusals.contains(one);
+  });
+  if (to.empty()) return false;
+  steward::probe<"client asks for missing replies">();
+  if (request.chosen) servers_.failed(*request.chosen);
+  request.chosen.reset();
+  request.attempts = 1;
+  send_copies(id, request, std::move(to), out);
+  return true;
+}
+
+bool Client::keeps_waiting(Request& request, Output& out) {
+  const bool heavy = request.patience > 0;
+  const bool as_usual = request.attempts == 0 && request.waited < delay_.periods();
+  if (as_usual) {
+    steward::probe<"client waits for a slow cluster">();
+    if (request.chosen) servers_.failed(*request.chosen);  // it may cause the delay
+  } else if (heavy ? !is_under_way(request, out)
+                   : request.waits >= 1U << std::min(request.attempts, kMaxDoublings)) {
+    return false;
+  }
+  // Small updates pass large ones by design.
+  const RequestId prompt = prompt_.newest(heavy ? request.payload.size() : 0);
+  if (!request.evidence.take_overtaking(prompt)) return true;
+  steward::probe<"client repeats an overtaken update">();
+  return false;
 }
 
 // Whether a heavy update may just be slow. Not if those who have it are the ones that are silent.
@@ -405,6 +450,7 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
     delay_.observe(request.waited);
     next_observed_ = next_request_;
   }
+  if (request.waited == 0) prompt_.add(id, request.payload.size());
   count_lies(request, answer);
   session->second.request.reset();
   session->second.last = answer;
@@ -432,6 +478,9 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
       reply.next_session()};
   const ServerList agree = servers_where(request.refusals, std::mem_fn(&Refusal::repeatable));
   if (!options_.trust.include_correct(agree)) {
+    if (are_all_that_answer(servers_in(request.refusals), options_.trust)) {
+      return end_refused(id, request, out);
+    }
     if (request.refuser || !request.sent_to.contains(from)) return;
     // It has not passed the update on, so the others say nothing unless they are asked.
     request.refuser = from;
@@ -444,6 +493,16 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
   for (const std::uint64_t session : std::exchange(free_sessions_, {})) sessions_.erase(session);
   out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
   order(id, request, out);
+}
+
+// A server that had the result would have sent it by now.
+void Client::end_refused(RequestId id, const Request& request, Output& out) {
+  const bool executed = options_.trust.include_correct(
+      servers_where(request.refusals, std::mem_fn(&Refusal::executed)));
+  const Error gone{ErrorCode::kUnknown,
+                   "it was executed, but its answer was lost and too large to be kept"};
+  skip_sessions(request);
+  complete(id, executed ? gone : unknown("the session expired"), 0, out);
 }
 
 // To an id that can still be opened, by the word of a correct server.

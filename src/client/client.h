@@ -4,7 +4,7 @@
 //
 // Updates travel in sessions with one update outstanding each; sessions are opened as needed and
 // used again. An update goes to one server, and to all after T0, or later if recent answers
-// were slow. The pause doubles up to 8 T0. A read goes to a few
+// were slow. The pause doubles up to 8 T0, and ends early once servers answer. A read goes to a few
 // servers, or to all; when these do not agree, twice in a row, it is ordered like an update. What
 // is large or merely slow is not multiplied. docs/protocols/clients.md has the rules.
 //
@@ -20,6 +20,7 @@
 #include "client/answers.h"
 #include "client/read_floor.h"
 #include "client/receipts.h"
+#include "client/retry_evidence.h"
 #include "client/servers.h"
 #include "client/signal_watch.h"
 #include "common/backoff.h"
@@ -194,6 +195,7 @@ class Client {
     std::uint32_t patience = 0;          // of a heavy one, in T0 for each attempt; else 0
     Servers::Moment looked = 0;          // when it was last sent, or waited on
     std::optional<ServerIndex> refuser;  // the first to get it, if that has refused it
+    RetryEvidence evidence;
   };
   struct Session {
     std::uint64_t timestamp = 0;  // of the last update
@@ -204,9 +206,12 @@ class Client {
   std::optional<RequestId> admit(Bytes payload, Token token, Duration deadline, Output& out);
   void order(RequestId id, Request& request, Output& out);
   void send_update(RequestId id, Request& request, Output& out);
+  void send_copies(RequestId id, Request& request, ServerList to, Output& out);
   void note_sent(Request& request, ServerIndex to) const;
   void weigh(Request& request) const;
   void update_is_late(RequestId id, Request& request, Output& out);
+  bool ask_for_missing_replies(RequestId id, Request& request, Output& out);
+  bool keeps_waiting(Request& request, Output& out);
   bool is_under_way(const Request& request, Output& out);
   static wire::ClientMessage query_message(RequestId id, const Request& request);
   void begin_read(RequestId id, Request& request, Output& out);
@@ -220,6 +225,7 @@ class Client {
   void query_is_late(RequestId id, Request& request, Output& out);
   void reply_received(ServerIndex from, const wire::Reply& reply, Output& out);
   void refused(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out);
+  void end_refused(RequestId id, const Request& request, Output& out);
   void skip_sessions(const Request& request);
   void skip_to(std::uint64_t session);
   void query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out);
@@ -239,6 +245,7 @@ class Client {
   Servers servers_;
   ObservedDelay delay_;  // of the answers to updates, in T0
   ReadFloor floor_;      // reads wait until it is known
+  PromptUpdates prompt_;
   Receipts receipts_;
   SignalWatch signals_;
   std::map<RequestId, Request> requests_;

@@ -1,5 +1,7 @@
 // What a client does when its servers connect, disconnect or change.
 
+#include <algorithm>
+
 #include "client/client.h"
 
 namespace steward::client {
@@ -48,6 +50,8 @@ void Client::change_servers(const Options& cluster) {
     request.refusals.clear();
     request.refuser.reset();
     request.looked = 0;
+    request.evidence = {};
+    request.attempts = std::min(request.attempts, 1U);  // The back-off was for the old servers.
   }
 }
 

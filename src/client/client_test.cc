@@ -137,7 +137,7 @@ TEST_F(ClientTest, UpdatesThatWaitThroughOneOutageRaiseTheDelayOnce) {
   for (int i = 0; i < 3; ++i) {
     submit();
     updates.push_back(update_of(last_send()));
-    for (const Duration pause : {2s, 4s, 8s}) client_.timer_fired(armed(pause), out_);
+    for (int period = 0; period < 7; ++period) client_.timer_fired(armed(2s), out_);
   }
   for (const wire::Update& update : updates) {
     for (const ServerIndex from : {0U, 1U}) reply(from, update, 1, "yes");
@@ -187,8 +187,10 @@ TEST_F(ClientTest, SilenceMakesItAskAllWithDoublingPauses) {
   submit();
   last_send();
   for (const Duration pause : {2s, 4s, 8s, 16s, 16s}) {
-    const TimerId timer = armed(pause);
-    client_.timer_fired(timer, out_);
+    for (Duration waited = 0s; waited < pause; waited += 2s) {
+      EXPECT_TRUE(out_.sends.empty());
+      client_.timer_fired(armed(2s), out_);
+    }
     EXPECT_EQ(last_send().to.size(), 4U);
   }
 }
@@ -290,7 +292,7 @@ TEST_F(ForgottenSession, AfterwardsDoesNotUndoAnAnswer) {
 }
 
 TEST_F(ForgottenSession, PerhapsSinceItsUpdateWasExecutedLeavesTheOutcomeUnknown) {
-  for (const ServerIndex server : {0U, 1U, 2U, 3U}) forgotten(server, 6);
+  for (const ServerIndex server : {0U, 1U, 2U}) forgotten(server, 6);
   EXPECT_TRUE(out_.completions.empty()) << "somebody may still tell";
   client_.timer_fired(armed(2s), out_);
   expect_no_other_session();
