@@ -8,6 +8,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from checks.journal import Journal
+from checks.lint_inputs import LintInputs
 from checks.tree import ROOT, Problems, git_files, lines_of, run_or_die
 
 LAST_UNLINTED_COMMIT = "0e40f3d"
@@ -24,8 +26,8 @@ PROGRESS_EVERY_FILES = 20
 
 # Older scripts that pass too.
 TYPED_PYTHON = ["tools/growth", "tools/demolib/growth.py", "tools/demolib/peers.py",
-                "packaging/manuals.py"]
-LINTED_PYTHON = ["tools/check", "tools/bench", "tools/mutants", "tests/cluster/fairness_test.py",
+                "packaging/manuals.py", "tools/mutants"]
+LINTED_PYTHON = ["tools/check", "tools/bench", "tests/cluster/fairness_test.py",
                  "tests/cluster/records_test.py", "tests/cluster/init_test.py",
                  "tests/graph/graph_case.py", "tests/graph/impact_test.py",
                  "tests/graph/links_test.py"]
@@ -135,12 +137,32 @@ def tidy(path: Path) -> list[tuple[str, str, str]]:
     return found
 
 
-def check_tidy(most: int | None, problems: Problems) -> None:
+def tidy_unless_clean(path: Path, journal: Journal, inputs: LintInputs) -> list[tuple[str, str, str]]:
+    digest = inputs.digest(path)
+    if journal.get(str(path), digest) is not None:
+        return []
+    found = tidy(path)
+    if not found and inputs.digest(path) == digest:
+        journal.put(str(path), digest, {"passed": True})
+    return found
+
+
+def check_tidy(most: int | None, revision: str | None, journal: Journal, problems: Problems) -> None:
     new = [path for path in new_files() if path.suffix in (".h", ".cc")]
-    chosen = new[:most]
+    chosen = new
+    if revision:
+        changed = {*git_files("diff", "--name-only", revision, "--"),
+                   *git_files("ls-files", "--others", "--exclude-standard")}
+        chosen = [path for path in new if path in changed]
+    chosen = chosen[:most]
+    program = shutil.which(CLANG_TIDY)
+    if program is None:
+        sys.exit(f"check: {CLANG_TIDY} is missing; run tools/setup --ci")
     prepare_alone()
+    inputs = LintInputs(ALONE, [Path(program), Path(__file__)])
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        for count, found in enumerate(pool.map(tidy, chosen), 1):
+        findings = pool.map(lambda path: tidy_unless_clean(path, journal, inputs), chosen)
+        for count, found in enumerate(findings, 1):
             for path, line, what in found:
                 problems.add(path, line, what)
             if count % PROGRESS_EVERY_FILES == 0:
