@@ -76,11 +76,13 @@ void pass_state_on(const step::layout::Stored& stored, Sequence start, storage::
 // A server that is sure of its memory starts as after a restart, and any other as on an empty disk.
 // A store that has witnessed no change may have begun empty when its epoch was long over. Peers
 // that were rebuilt with it then made it sure, although it has forgotten its votes in a later
-// epoch.
+// epoch. A store that stays in quarantine must be blank, or only a further change could free it.
 void pass_doubts_on(const step::layout::Stored& stored, bool has_witnessed,
                     storage::WriteBatch& batch) {
   const bool is_sure = stored.own_life && !stored.own_life->fresh() && !stored.own_life->amnesiac();
-  if (is_sure && has_witnessed) step::layout::put_own_life({}, batch);
+  const bool stays_in_quarantine = stored.quarantine && stored.quarantine->free_from() == 0 &&
+                                   stored.quarantine->reason() != wire::QUARANTINE_NONE;
+  if (is_sure && has_witnessed && !stays_in_quarantine) step::layout::put_own_life({}, batch);
   if (is_sure && !has_witnessed) probe<"store that has witnessed no change stays in doubt">();
   if (stored.start) {
     wire::StartRecord record;
