@@ -19,6 +19,7 @@ class Switches(unittest.TestCase):
         for text in ("int f() { return BUG; }",
                      "auto A::f(B b = {}) const noexcept -> std::pair<int, int> { return BUG; }",
                      "A::A() : a_{1}, b_([] { return 2; }), c_{3} { BUG; }",
+                     "void f() try { BUG; } catch (const E& e) { BUG; }",
                      "class A : public B { public: int a{1}; void f() override { BUG; } };",
                      "template <class T> void f(T t) { constexpr int k = BUG; }",
                      "constexpr int k[] = {1'000}; void f() { g('}', \"\\\"}\", R\"(\"})\"); BUG; }",

@@ -26,7 +26,7 @@ NOT_STRUCTURE = re.compile(r"""//[^\n]*|/\*.*?\*/|^[ ]*\#(?:\\\n|[^\n])*|R"(\w*)
                            r""""(?:\\.|[^"\\])*"|\b\d[\w']*|'(?:\\.|[^'\\])*'""", re.S | re.M)
 OPENS_SCOPE = re.compile(r"\b(namespace|class|struct|extern)\b[^()=]*$")
 # The last initializer of a constructor can end with a brace.
-OPENS_BODY = re.compile(r"[)}](\s|&|const|noexcept|override|final)*(->[^;{}]+)?$")
+OPENS_BODY = re.compile(r"[)}](\s|&|const|noexcept|override|final|try)*(->[^;{}]+)?$")
 RUNS_IN_COMPILER = re.compile(r"\bconst(expr|eval|init)\b")
 
 
