@@ -11,8 +11,10 @@ target_compile_definitions(redis_differential_test PRIVATE
   STEWARD_FORMS="${CMAKE_CURRENT_SOURCE_DIR}/forms")
 # What g++ 12 believes of <regex> when it optimises little.
 target_compile_options(redis_differential_test PRIVATE -Wno-maybe-uninitialized)
-steward_test(redis_gateway SOURCES gateway_test.cc locked_gateway_test.cc
-  DEPS steward_gateway Boost::headers ${hiredis_LINK_LIBRARIES} HEADERS wire JOINED)
+steward_test(redis_gateway SOURCES gateway_test.cc locked_gateway_test.cc followers_test.cc
+    ${PROJECT_SOURCE_DIR}/src/library/watches.cc
+  DEPS steward_gateway Boost::headers ${hiredis_LINK_LIBRARIES} HEADERS wire JOINED
+  CI TlsGatewayTest.TheSameClientsOverTls)
 add_executable(local_gateway local_gateway_main.cc)
 target_link_libraries(local_gateway PRIVATE steward_gateway Boost::headers)
 steward_headers(local_gateway net)

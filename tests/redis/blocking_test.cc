@@ -4,6 +4,7 @@
 #include <list>
 
 #include "differential_pair.h"
+#include "gateway/outstanding_pops.h"
 #include "service/kv/command_table.h"
 #include "twin_fixture.h"
 
@@ -86,6 +87,9 @@ class Blocking : public TwinTest {
  protected:
   void SetUp() override {
     ASSERT_NO_FATAL_FAILURE(TwinTest::SetUp());
+    open_second_gateway();
+  }
+  void open_second_gateway() {
     on_gateway_thread(
         [this] { second_ = gateway::Gateway::listen(context_, options(), observed_).value(); });
   }
@@ -109,6 +113,30 @@ class Blocking : public TwinTest {
     const int before = observed_.attempts;
     waiters_.emplace_back(second_->port()).send(lines + "\n");
     await_attempts(before + attempts);
+    return waiters_.back();
+  }
+
+  // The gateway makes some promises only within a window of real time. This repeats `steps`, with
+  // a new gateway and an empty store, until the machine has run them without a stall of that
+  // length.
+  void run_within(Duration window, const std::function<void()>& steps) {
+    for (;;) {
+      const auto start = std::chrono::steady_clock::now();
+      open_second_gateway();
+      client().say("FLUSHALL");
+      steps();
+      if (std::chrono::steady_clock::now() - start < window || HasFailure()) return;
+    }
+  }
+  // Returns a client that has stopped sending just before its pop of "x" was answered.
+  RawClient& half_closed_popper(const Bytes& earlier_lines) {
+    constexpr Duration kPromptPop = 1s;  // as in gateway/blocking_pop.cc
+    run_within(kPromptPop, [&] {
+      client().say("RPUSH q x");
+      observed_.holds_next = true;
+      waiter(earlier_lines + "BLPOP q 0", 1).stop_sending();
+      on_gateway_thread([this] { observed_.release(true); });
+    });
     return waiters_.back();
   }
 
@@ -215,10 +243,13 @@ TEST_F(Blocking, TheElementOfAClientThatHasGoneReachesTheNextWaiter) {
 }
 
 TEST_F(Blocking, OnlyAPopAndATransactionAfterItHaveNoDeadline) {
-  RawClient one(second_->port());
-  one.say("MULTI\nRPUSH q x\nEXEC");
-  EXPECT_EQ(observed_.without_deadline, 0);
-  one.say("BLPOP q 0\nSET plain 1\nMULTI\nHSET taken 1 x\nEXEC");
+  run_within(gateway::OutstandingPops::kTimeToRecord, [this] {
+    observed_.without_deadline = 0;
+    RawClient one(second_->port());
+    one.say("MULTI\nRPUSH q x\nEXEC");
+    EXPECT_EQ(observed_.without_deadline, 0);
+    one.say("BLPOP q 0\nSET plain 1\nMULTI\nHSET taken 1 x\nEXEC");
+  });
   EXPECT_EQ(observed_.without_deadline, 2);
 }
 
@@ -234,13 +265,35 @@ TEST_F(Blocking, OnlyAPlainPopIsUndone) {
 }
 
 TEST_F(Blocking, AClientThatOnlyStopsSendingGetsItsElement) {
-  client().say("RPUSH q x");
-  observed_.holds_next = true;
-  RawClient& one = waiter("BLPOP q 0", 1);
-  one.stop_sending();
-  on_gateway_thread([this] { observed_.release(true); });
-  EXPECT_EQ(one.receive_all(), encode({"q", "x"}));
+  EXPECT_EQ(half_closed_popper("").receive_all(), encode({"q", "x"}));
   EXPECT_EQ(client().say("LLEN q"), ":0\r\n");
+}
+
+// The earlier reply fills the client's socket, and its rest waits in the gateway's.
+TEST_F(Blocking, ASlowReaderThatHasStoppedSendingGetsAllItsReplies) {
+  const Bytes large(300'000, 'v');
+  RawClient& one = half_closed_popper("MULTI\n" + encode({"echo", large}) + "EXEC\n");
+  std::this_thread::sleep_for(1200ms);  // The gateway looks at all its clients every second.
+  const Bytes replies = one.receive_all();
+  EXPECT_TRUE(replies == "+OK\r\n+QUEUED\r\n" + encode({large}) + encode({"q", "x"}))
+      << replies.size();
+  EXPECT_EQ(client().say("LLEN q"), ":0\r\n");
+}
+
+TEST_F(Blocking, AnEndedSubscriberIsClosedDuringARequest) {
+  set_rule("ann", "on nopass ~* &* +@all");
+  RawClient one(second_->port());
+  EXPECT_TRUE(has(one.say("HELLO 3 AUTH ann x\nSUBSCRIBE c"), "subscribe\r\n"));
+  on_gateway_thread([this] { backend_.withhold_answers(true, false); });
+  one.send("SET k 1\n");
+  RawClient asker = client();
+  await([&] { return asker.say("EXISTS k") == ":1\r\n"; });
+  set_rule("ann", "off");
+  RawClient neighbour(second_->port());
+  ASSERT_NO_FATAL_FAILURE(await([&] {
+    return static_cast<bool>(has(neighbour.say("INFO clients"), "connected_clients:1\r"));
+  }));
+  EXPECT_EQ(one.receive_all(), "") << "An error would claim to know the outcome of the write.";
 }
 
 TEST_F(Blocking, AClientThatGivesUpDuringTheReadPopsNothing) {
