@@ -159,6 +159,7 @@ TEST(World, ASiteOfOneServerRenewsItsKeyAcrossCrashes) {
     config.crypto.refresh_interval = 1s;
     WorldOptions options;
     options.workload.users = 1;
+    options.workload.think = 50ms;
     const std::unique_ptr<World> world = *World::make(config, options);
     world->start_clients();
     const auto status = [&] { return world->machine({0, 0}).server().status(); };

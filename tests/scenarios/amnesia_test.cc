@@ -13,7 +13,7 @@ namespace {
 
 class Amnesia : public testing::Test {
  protected:
-  void make(ClusterConfig config, std::uint32_t users = 2) {
+  void make(ClusterConfig config, std::uint32_t users = 1) {
     config.ordering.checkpoint_interval = 16;
     WorldOptions options;
     options.workload.users = users;
@@ -140,7 +140,7 @@ TEST_F(Amnesia, ABackupFromBeforeAReadmissionIsOldToo) {
 }
 
 TEST_F(Amnesia, CrashesWhileItLearnsDoNotMakeItForgetThatItForgot) {
-  make(test_cluster(3, 4));
+  make(test_cluster(3, 4), 2);
   world_->run_for(3s);
   const auto stable = [this] { return server({0, 3}).status().local_stable(); };
   const Sequence bound = stable() + ordering::Readmission::kIntervals * 16;
@@ -195,7 +195,7 @@ TEST_F(Amnesia, ANewClusterAndOneThatRestartsAsAWholeComeUp) {
 // Before the first round trip of a new site is over, and later.
 TEST_F(Amnesia, ANewSiteComesUpThoughADiskIsLostAtOnce) {
   for (const Duration when : std::initializer_list<Duration>{100us, 300us, 1ms, 3ms, 10ms}) {
-    make(test_cluster(1, 3, LocalProtocol::kPaxos));
+    make(test_cluster(1, 3, LocalProtocol::kPaxos), 2);
     world_->run_for(when);
     world_->inject(Wipe{{0, 1}});
     world_->run_for(1s);
@@ -211,7 +211,7 @@ TEST_F(Amnesia, ANewSiteComesUpThoughADiskIsLostAtOnce) {
 // Only server 0 has heard the last votes of server 2, which then holds an older copy of its disk.
 // If that one went by the word of server 1, they would order something else.
 TEST_F(Amnesia, ACopyIsNoMajorityWithOneThatWasAway) {
-  make(test_cluster(1, 3, LocalProtocol::kPaxos));
+  make(test_cluster(1, 3, LocalProtocol::kPaxos), 2);
   world_->run_for(1s);
   world_->inject(Backup{{0, 2}});
   world_->inject(Crash{{0, 1}});
@@ -275,7 +275,7 @@ TEST_F(Amnesia, ADiskOfTheFirstVersionIsToldFromAnOldCopyOfIt) {
 // Server 1 knows nothing of what 0 and 2 have ordered. If 2, wiped, voted as a new server, it would
 // order something else with 1.
 TEST_F(Amnesia, AWipedAcceptorAndOneThatWasAwayOrderNothing) {
-  make(test_cluster(1, 3, LocalProtocol::kPaxos));
+  make(test_cluster(1, 3, LocalProtocol::kPaxos), 2);
   world_->run_for(1s);
   world_->inject(Crash{{0, 1}});
   world_->run_for(2s);
@@ -325,7 +325,7 @@ class IdleAmnesia : public Amnesia {
     EXPECT_EQ(updates(), before);
     world_->inject(Crash{gone});
     world_->start_clients();
-    world_->run_for(10s);
+    world_->run_for(6s);
     EXPECT_GT(updates(), before + 20) << "without its vote there is no quorum";
     finish();
   }

@@ -33,7 +33,7 @@ class BadClients : public WorldCase, public testing::WithParamInterface<NamedClu
     ClusterConfig config = GetParam().config;
     config.timeouts.view_change = 500ms;
     config.timeouts.client_retry = 1s;
-    make(config, 4, 100ms, bad_clients);
+    make(config, 2, 100ms, bad_clients);
     world_->run_for(10s);
     std::uint64_t served = 0;
     for (const auto& clients : world_->client_pool().all_clients())

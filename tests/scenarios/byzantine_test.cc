@@ -12,10 +12,11 @@ namespace {
 
 class Byzantine : public WorldCase {
  protected:
-  void make(std::size_t sites, std::size_t servers, Duration think = 20ms) {
+  void make(std::size_t sites, std::size_t servers, std::uint32_t users = 4,
+            Duration think = 20ms) {
     ClusterConfig config = test_cluster(sites, servers);
     change_config(config);
-    WorldCase::make(config, 8, think);
+    WorldCase::make(config, users, think);
   }
   virtual void change_config(ClusterConfig& /*config*/) {}
 
@@ -42,10 +43,18 @@ class Byzantine : public WorldCase {
   }
 };
 
+// f leaders in a row: the time-outs of their views, doubled each time, and the next one's start.
+constexpr Duration kLeadersReplaced = 12s;
+
 // --- one site, of 4 and of 7
 
 class OneSite : public Byzantine, public testing::WithParamInterface<std::size_t> {
  protected:
+  // A site of four has only one leader to replace.
+  static Duration leaders_replaced() {
+    return GetParam() == 4 ? kLeadersReplaced / 2 : kLeadersReplaced;
+  }
+
   void attack(StrategyPtr strategy) {
     make(1, GetParam());
     world_->run_for(1s);
@@ -54,26 +63,23 @@ class OneSite : public Byzantine, public testing::WithParamInterface<std::size_t
 };
 INSTANTIATE_TEST_SUITE_P(Sizes, OneSite, testing::Values(4, 7));
 
-// f leaders in a row: the time-outs of their views, doubled each time, and the next one's start.
-constexpr Duration kLeadersReplaced = 12s;
-
 TEST_P(OneSite, MuteServersAreDoneWithout) {
   attack(mute());
-  expect_live(kLeadersReplaced, 500);
+  expect_live(leaders_replaced(), 500);
   finish();
 }
 
 TEST_P(OneSite, MuteServersAreDoneWithoutUnderLoad) {
-  make(1, GetParam(), Duration(0));
+  make(1, GetParam(), 8, Duration(0));
   world_->run_for(1s);
   world_->corrupt(liars(), mute());
-  expect_live(kLeadersReplaced, 500);
+  expect_live(leaders_replaced(), 500);
   finish();
 }
 
 TEST_P(OneSite, SilentLeadersAreReplaced) {
   attack(silent_leader());
-  expect_live(kLeadersReplaced, 500);
+  expect_live(leaders_replaced(), 500);
   EXPECT_GE(status({0, static_cast<ServerIndex>(GetParam() - 1)}).local_view(),
             config_.sites[0].faults);
   finish();
@@ -81,19 +87,19 @@ TEST_P(OneSite, SilentLeadersAreReplaced) {
 
 TEST_P(OneSite, ForgedCertificatesConvinceNobody) {
   attack(forge_certificates());
-  expect_live(kLeadersReplaced, 500);
+  expect_live(leaders_replaced(), 500);
   finish();
 }
 
 TEST_P(OneSite, WhatIsSaidInTheWrongPlaceConvincesNobody) {
   attack(anything_as_anything(2));
-  expect_live(kLeadersReplaced, 500);
+  expect_live(leaders_replaced(), 500);
   finish();
 }
 
 TEST_P(OneSite, EquivocatingLeadersDoNotDivide) {
   attack(equivocate());
-  expect_live(kLeadersReplaced, 100);
+  expect_live(leaders_replaced(), 100);
   finish();
 }
 
@@ -107,7 +113,7 @@ TEST_P(OneSite, LeadersThatAreAlwaysLateAreReplaced) {
 }
 
 TEST_P(OneSite, LeadersThatStayBelowEveryTimeOutAreBearable) {
-  make(1, GetParam());
+  make(1, GetParam(), 8);
   world_->run_for(1s);
   const Duration late = config_.timeouts.view_change / 4;
   world_->corrupt(liars(), delay_proposals(late * 9 / 10));
@@ -118,7 +124,7 @@ TEST_P(OneSite, LeadersThatStayBelowEveryTimeOutAreBearable) {
 
 TEST_P(OneSite, WithheldBodiesAreFoundElsewhere) {
   attack(withhold_bodies());
-  expect_live(kLeadersReplaced, 500);
+  expect_live(leaders_replaced(), 500);
   finish();
 }
 
@@ -135,7 +141,7 @@ TEST_P(OneSite, ForgedViewChangesDoNotHinderANewLeader) {
   both.push_back(silent_leader());
   both.push_back(forge_view_changes());
   world_->corrupt(liars(), std::move(both));
-  expect_live(kLeadersReplaced, 500);
+  expect_live(leaders_replaced(), 500);
   finish();
 }
 
@@ -156,7 +162,7 @@ TEST_P(OneSite, MutatedMessagesDoNoHarm) {
 TEST_P(OneSite, TwinsDoNotDivide) {
   make(1, GetParam());
   for (const ServerId server : liars()) world_->corruption().make_twins(server, 700ms);
-  expect_live(kLeadersReplaced, 50);
+  expect_live(leaders_replaced(), 50);
   finish();
 }
 
@@ -189,11 +195,11 @@ class ThreeSites : public Byzantine {
   // Clients that take their time, and leaders that are soon replaced when they pass over one.
   void make_calm() {
     fair_ = 3s;
-    make(3, 4, 100ms);
+    make(3, 4, 8, 100ms);
     world_->run_for(1s);
   }
   void attack(StrategyPtr strategy) {
-    make(3, 4);
+    make(3, 4, 2);
     world_->run_for(1s);
     world_->corrupt(liars_everywhere(), std::move(strategy));
   }
@@ -205,7 +211,7 @@ class ThreeSites : public Byzantine {
 };
 
 TEST_F(ThreeSites, PoisonedSharesCostLittleAndBlameTheGuilty) {
-  make(3, 4);
+  make(3, 4, 2);
   world_->run_for(1s);
   // The first links have server 0 as their forwarder, who combines the shares of the others.
   world_->corrupt({{0, 1}, {1, 1}, {2, 1}}, poison_shares());

@@ -11,6 +11,7 @@ RunOptions with_seed(std::uint64_t seed) {
   RunOptions options;
   options.world.seed = seed;
   options.duration = 5s;
+  options.load = 1s;
   return options;
 }
 

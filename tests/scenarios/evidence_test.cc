@@ -16,8 +16,8 @@ class Evidence : public testing::Test {
  protected:
   void make() {
     WorldOptions options;
-    options.workload.users = 2;
-    options.workload.think = 50ms;
+    options.workload.users = 1;
+    options.workload.think = 100ms;
     world_ = *World::make(test_cluster(3, 4), options);
     world_->start_clients();
     world_->run_for(1s);

@@ -11,7 +11,7 @@ namespace {
 
 class Faults : public testing::Test {
  protected:
-  void make(const ClusterConfig& config, std::uint32_t users = 8) {
+  void make(const ClusterConfig& config, std::uint32_t users = 2) {
     WorldOptions options;
     options.workload.users = users;
     world_ = *World::make(config, options);
@@ -51,7 +51,7 @@ TEST_F(Faults, AServerThatWasAwayCatchesUpByBatches) {
 TEST_F(Faults, AServerThatWasAwayForLongCatchesUpBySnapshot) {
   ClusterConfig config = test_cluster(3, 4);
   config.ordering.checkpoint_interval = 16;
-  make(config);
+  make(config, 8);
   world_->run_for(1s);
   world_->inject(Crash{{1, 1}});
   world_->run_for(20s);
@@ -148,7 +148,7 @@ TEST_F(Faults, EverythingAtOnceComesBack) {
 }
 
 TEST_F(Faults, ACutSiteServesReadsAndCatchesUpOnItsReturn) {
-  make(test_cluster(3, 4));
+  make(test_cluster(3, 4), 8);
   world_->run_for(2s);
   world_->inject(CutSite{2, true});
   const std::uint64_t before = updates();
@@ -162,7 +162,7 @@ TEST_F(Faults, ACutSiteServesReadsAndCatchesUpOnItsReturn) {
 }
 
 TEST_F(Faults, ALyingServerNeverGetsPastAClient) {
-  make(test_cluster(3, 4));
+  make(test_cluster(3, 4), 3);
   for (SiteId site = 0; site < 3; ++site) world_->corrupt({{site, 1}}, lie_to_clients());
   world_->run_for(5s);
   for (SiteId site = 0; site < 3; ++site) {

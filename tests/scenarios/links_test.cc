@@ -46,7 +46,7 @@ class Links : public WorldCase {
 
 // The proposal of the leader site, the acceptance of each other one.
 TEST_F(Links, CarryOneCopyOfOneMessageForEachBatchOfFiveSites) {
-  make(test_cluster(5, 4), 4);
+  make(test_cluster(5, 4), 2);
   expect_messages(1, 0);
 }
 
@@ -65,7 +65,7 @@ class BadCarriers : public Links {
   void begin() {
     ClusterConfig config = test_cluster(3, 4);
     config.timeouts.link = 1s;
-    make(config, 4, 50ms);
+    make(config, 2, 50ms);
     world_->run_for(2s);
     for (SiteId site = 0; site < config_.sites.size(); ++site) bad_.push_back({site, site % 2});
   }

@@ -58,7 +58,7 @@ TEST_F(Partitions, AMinorityOfSitesWritesNothingAndIsReadFrom) {
 
 // Shorter and longer than it takes to replace it.
 TEST_F(Partitions, ALeaderSiteThatComesAndGoes) {
-  make(test_cluster(3, 4), 2, 50ms);
+  make(test_cluster(3, 4), 1, 20ms);
   world_->run_for(2s);
   const Duration patience = wide_view_change(config_);
   for (const Duration away : {Duration(300ms), patience / 4, patience, 2 * patience}) {

@@ -18,7 +18,7 @@ class Refresh : public testing::Test {
     WorldOptions options;
     options.seed = seed;
     options.crypto = crypto;
-    options.workload.users = crypto == Crypto::kIdeal ? 8 : 1;
+    options.workload.users = users_;
     world_ = *World::make(config_, options);
     world_->start_clients();
   }
@@ -45,6 +45,7 @@ class Refresh : public testing::Test {
   }
 
   std::size_t sites_ = 3;
+  std::uint32_t users_ = 2;
   ClusterConfig config_;
   std::unique_ptr<World> world_;
 };
@@ -64,6 +65,7 @@ TEST_F(Refresh, SharesAreRenewedAtIntervalsUnderLoad) {
 
 // No later renewal helps it: it learns of this one by the snapshot it fetches.
 TEST_F(Refresh, AServerThatMissedTheLastRenewalSignsAgain) {
+  users_ = 8;  // The server must fall behind by more than the log holds.
   make(6s);
   world_->run_for(1s);
   world_->inject(Crash{{1, 3}});
@@ -76,6 +78,7 @@ TEST_F(Refresh, AServerThatMissedTheLastRenewalSignsAgain) {
 }
 
 TEST_F(Refresh, AServerThatMissedRenewalsSignsAgain) {
+  users_ = 8;  // The server must fall behind by more than the log holds.
   make(2s);
   world_->run_for(1s);
   world_->inject(Crash{{1, 3}});
@@ -107,6 +110,7 @@ TEST_F(Refresh, CrashesDuringRenewalsLeaveUsableShares) {
 
 TEST_F(Refresh, RealSharesAreRenewedToo) {
   sites_ = 2;
+  users_ = 1;
   make(1s, 1, Crypto::kReal);
   world_->run_for(4s);
   for (SiteId site = 0; site < 2; ++site) EXPECT_GE(epoch(site), 2u) << site;

@@ -67,7 +67,7 @@ TEST_P(RepairInSite, TakesANewerCheckpointWhenTheOthersHaveMovedOn) {
   const ServerId victim{0, 1};
   make_it_wait(victim);
   const Sequence before = status({0, 0}).local_stable();
-  world_->run_for(30s);
+  world_->run_for(15s);
   ASSERT_GT(status({0, 0}).local_stable(), before + Sequence{8} * kInterval);
   world_->stop_clients();
   world_->run_for(5s);

@@ -125,14 +125,14 @@ class RebornForSome final : public NamedByTheLeader {
 };
 
 TEST_F(Stalls, ALiarThatIsRebornForSomeHoldsNoViewUp) {
-  make(test_cluster(1, 4));
+  make(test_cluster(1, 4), 2);
   world_->run_for(1s);
   world_->corrupt({{0, 0}}, std::make_unique<RebornForSome>());
   expect_live(3 * kLeaderReplaced, 100);
 }
 
 TEST_F(Stalls, AViewChangeThatCannotBePassedOnHoldsNoViewUp) {
-  make(test_cluster(1, 4));
+  make(test_cluster(1, 4), 2);
   world_->run_for(1s);
   world_->corrupt({{0, 0}}, std::make_unique<TooLargeToPassOn>());
   expect_live(3 * kLeaderReplaced, 100);
@@ -179,7 +179,7 @@ ClusterConfig three_sites() {
 }
 
 TEST_F(Stalls, ALeaderThatOrdersNoTimeOutsIsReplaced) {
-  make(three_sites(), 2);
+  make(three_sites(), 1, 100ms);
   world_->run_for(1s);
   world_->corrupt({{0, 0}}, std::make_unique<DeafToTimers>());
   world_->run_for(config_.timeouts.fair * 2 + kLeaderReplaced);
@@ -243,7 +243,7 @@ TEST_F(StalledStart, MakesNoServerLeaveItsViewAlone) {
 }
 
 TEST_F(Stalls, ALeaderThatOrdersNoAcknowledgementsIsReplaced) {
-  make(three_sites());
+  make(three_sites(), 2);
   world_->run_for(1s);
   world_->corrupt({{0, 0}}, std::make_unique<DeafToAcknowledgements>());
   expect_live(config_.timeouts.fair * 3 + kLeaderReplaced, 100);
@@ -330,7 +330,7 @@ class OneKnowsBetter : public Stalls, public testing::WithParamInterface<ServerI
   void SetUp() override {
     ClusterConfig config = test_cluster(1, 4);
     config.ordering.checkpoint_interval = 16;
-    make(config);
+    make(config, 2);
     world_->run_for(2s);
     world_->inject(Crash{kForgetful});
     const Block most{{kForgetful}, {{0, 1}, {0, 2}}, true};
@@ -355,12 +355,12 @@ class OneKnowsBetter : public Stalls, public testing::WithParamInterface<ServerI
 
 TEST_P(OneKnowsBetter, AReadmittedServerIsThereWhenTheLeaderFails) {
   world_->inject(Crash{{0, 0}});
-  expect_live(3 * kLeaderReplaced, 100);
+  expect_live(kLeaderReplaced, 100);
 }
 
 TEST_P(OneKnowsBetter, AReadmittedServerIsThereWhenAnotherFails) {
   world_->inject(Crash{{0, 1}});
-  expect_live(3 * kLeaderReplaced, 100);
+  expect_live(kLeaderReplaced, 100);
 }
 
 INSTANTIATE_TEST_SUITE_P(Milliseconds, OneKnowsBetter, testing::Values(5, 20, 2000));

@@ -22,10 +22,10 @@ ClusterConfig steward_sites(std::size_t sites, std::size_t servers) {
 
 class Steward : public WorldCase {
  protected:
-  void make(std::uint32_t checkpoint_interval = 16) {
+  void make(std::uint32_t checkpoint_interval = 16, std::uint32_t users = 2) {
     ClusterConfig config = steward_sites(3, 4);
     config.ordering.checkpoint_interval = checkpoint_interval;
-    WorldCase::make(config, 4, 20ms);
+    WorldCase::make(config, users, 20ms);
   }
   void restart_all() {
     for (const auto& [id, machine] : world_->machines()) world_->inject(Crash{id});
@@ -117,7 +117,7 @@ TEST_F(Steward, AllComeBackFromTheirDisks) {
 }
 
 TEST_F(Steward, ASiteThatWasAwayForLongTakesTheStateOfAnother) {
-  make(64);
+  make(64, 4);
   world_->run_for(1s);
   world_->inject(CutSite{2, true});
   world_->run_for(20s);
@@ -161,7 +161,7 @@ TEST_F(Steward, AServerThatForgotIsReadmittedWhereNothingGoesOn) {
 // It has voted for a sequence that is still under way when it comes back, since two others of its
 // site stand still, and that it is asked to vote for again: it keeps out of it.
 TEST_F(Steward, AServerThatForgotKeepsOutOfWhatIsUnderWay) {
-  make(64);  // it is level at once, without a snapshot
+  make(64, 4);  // it is level at once, without a snapshot
   world_->run_for(300ms);
   for (const ServerIndex other : {1U, 3U}) world_->inject(Pause{{0, other}, true});
   world_->run_for(200ms);
@@ -236,6 +236,7 @@ void seeds(std::size_t sites, std::size_t servers, std::uint64_t last, bool byza
   Sweep sweep;
   sweep.compositions.push_back({"steward", steward_sites(sites, servers)});
   sweep.options.vary_load = true;
+  sweep.options.profile = Profile::kSmall;
   sweep.options.byzantine = byzantine;
   sweep.options.duration = 10s;
   sweep.last = last;

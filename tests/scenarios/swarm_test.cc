@@ -11,10 +11,12 @@
 namespace steward::sim {
 namespace {
 
-void swarm(const std::string& name, const ClusterConfig& config, std::uint64_t last) {
+void swarm(const std::string& name, const ClusterConfig& config, std::uint64_t last,
+           Profile profile = Profile::kAny) {
   Sweep sweep;
   sweep.compositions.push_back({name, config});
   sweep.options.vary_load = true;
+  sweep.options.profile = profile;
   sweep.last = last;
   sweep.replay = [](const Composition& composition, std::uint64_t seed) {
     return "seed " + std::to_string(seed) + " of " + composition.arguments;
@@ -33,7 +35,7 @@ TEST(Swarm, FlatPbftOf10) { flat_seeds("pbft/10", 5); }
 TEST(Swarm, FlatPaxosOf3) { flat_seeds("paxos/3", 20); }
 TEST(Swarm, FlatPaxosOf5) { flat_seeds("paxos/5", 10); }
 
-TEST(Swarm, PaxosOverPbft) { swarm("3 sites of 4", test_cluster(3, 4), 10); }
+TEST(Swarm, PaxosOverPbft) { swarm("3 sites of 4", test_cluster(3, 4), 10, Profile::kSmall); }
 TEST(Swarm, PaxosOverPaxos) {
   swarm("3 sites of 3", test_cluster(3, 3, LocalProtocol::kPaxos), 10);
 }

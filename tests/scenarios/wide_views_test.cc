@@ -41,7 +41,7 @@ Duration replaced_within(const ClusterConfig& config) {
 
 class WideViews : public testing::Test {
  protected:
-  void make(const ClusterConfig& config, std::uint32_t users = 8, Duration think = 20ms) {
+  void make(const ClusterConfig& config, std::uint32_t users = 2, Duration think = 50ms) {
     WorldOptions options;
     options.workload.users = users;
     options.workload.think = think;
@@ -169,7 +169,7 @@ TEST_P(EachComposition, ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn) 
 // The first led from the beginning, the second by a change of views; a third would be as the
 // second.
 TEST_P(EachComposition, OneLeaderSiteAfterTheOtherIsCutOff) {
-  make(GetParam().config, 2, 50ms);  // few clients: it is long
+  make(GetParam().config);
   for (int times = 0; times < 2; ++times) {
     // Until the one before has caught up, it is one of the F.
     world_->run_for(15s);

@@ -142,6 +142,7 @@ TEST(AmbushedRuns, AreTheSameAgain) {
   RunOptions options;
   options.duration = 5s;
   options.load = 1s;
+  options.world.workload.think = 20ms;
   FaultPlan plan;
   plan.episodes.push_back({1s, 4s, false,
                            Ambush{.traps = {{Deed::kExecutes}, {Deed::kLeaves}, {Deed::kOpens}},
