@@ -90,5 +90,22 @@ TEST_F(QuarantineEnd, AContradictedSiteThatHadNoAnswersBeforeTheChangeNeedsNoSec
   EXPECT_TRUE(within(20s, [&] { return votes_in(1, copy); })) << status(copy).silent();
 }
 
+TEST_F(QuarantineEnd, AContradictedSiteThatHasWitnessedAnEarlierChangeNeedsNoSecondOneEither) {
+  const ServerId copy{kCopied, 0};
+  ASSERT_NO_FATAL_FAILURE(start_with(test_cluster(3, 1, LocalProtocol::kSingle)));
+  ASSERT_TRUE(changes(adding_client("earlier")));
+  ASSERT_TRUE(serves(kCopied));
+  ASSERT_NO_FATAL_FAILURE(restore_without_declaration());
+  ASSERT_TRUE(within(
+      20s, [&] { return is_contradicted(copy); }, 5ms));
+  ASSERT_EQ(status(copy).quarantine().free_from(), 0U);
+  world_->inject(Crash{copy});
+
+  ASSERT_TRUE(changes(adding_client("first")));
+  ASSERT_TRUE(world_->chain().current().config.epoch_recovery);
+  world_->inject(Restart{copy});
+  EXPECT_TRUE(within(20s, [&] { return votes_in(2, copy); })) << status(copy).silent();
+}
+
 }  // namespace
 }  // namespace steward::sim
