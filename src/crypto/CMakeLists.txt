@@ -15,7 +15,8 @@ steward_test(crypto
     ideal_test.cc key_directory_test.cc keygen_test.cc merkle_test.cc plain_site_key_test.cc
     rsa_shoup_redeal_test.cc rsa_shoup_test.cc secret_file_test.cc sha256_test.cc
     site_scheme_test.cc version_entry_test.cc
-  DEPS steward_crypto ${RAPIDCHECK_LIBRARY} JOINED)
+  DEPS steward_crypto ${RAPIDCHECK_LIBRARY} JOINED
+  CI *.WrongSharesAreFoundExactly*)
 # Its names are also those of others.
 set_source_files_properties(rsa_shoup_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 steward_test(group_keys SOURCES group_keys_test.cc DEPS steward_crypto)

@@ -32,7 +32,9 @@ steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test
     audit/history_in_records_test.cc kv/request_runner_test.cc kv/keyspace_test.cc
     kv/own_time_test.cc kv/request_timing_test.cc kv/sender_times_test.cc
     kv/expiry_test.cc audit/deadlines_and_scripts_test.cc audit/request_form_test.cc
-  DEPS steward_service HEADERS wire JOINED)
+  DEPS steward_service HEADERS wire JOINED
+  CI HistoryInRecords.IsEqualAtAServer* SharesTest.PagesFollowFromTheOrderAlone
+    TimedStore.NoWriteRepliesWithMoreThanOneValue)
 steward_test(guarded_store
   SOURCES access/permit_test.cc audit/live_store_test.cc messages/broker_test.cc
     messages/wild_parts_test.cc

@@ -6,10 +6,15 @@ foreach(program graph_tool impact links lists misses)
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py $<TARGET_FILE:steward>)
   set_tests_properties(graph.${name} PROPERTIES TIMEOUT 120 LABELS quick)
 endforeach()
-set_tests_properties(graph.links graph.lists graph.misses PROPERTIES TIMEOUT 600 LABELS ci)
+# The 900 random lists take most of the time of graph.lists, so CI runs only its other classes.
+add_test(NAME graph.fixed_lists
+  COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/lists_test.py $<TARGET_FILE:steward>
+    Answers Mentions Comments FixedVersions Doubts Noise Products)
+set_tests_properties(graph.fixed_lists graph.links graph.tool PROPERTIES TIMEOUT 600 LABELS ci)
+set_tests_properties(graph.lists graph.misses PROPERTIES TIMEOUT 600 LABELS soak)
 
 # What it says of this machine's Debian: true? Skipped where there are no lists of packages; the test
 # says so itself (ctest -V).
 add_test(NAME graph.debian
   COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/debian_test.py $<TARGET_FILE:steward>)
-set_tests_properties(graph.debian PROPERTIES TIMEOUT 300 LABELS ci SKIP_RETURN_CODE 77)
+set_tests_properties(graph.debian PROPERTIES TIMEOUT 300 LABELS soak SKIP_RETURN_CODE 77)

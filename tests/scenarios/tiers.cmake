@@ -1,174 +1,341 @@
-# The scenarios that are too slow for the quick tier, as GoogleTest filters. A scenario that takes more
-# than about 3 s belongs to `ci`, and one that takes more than about 8 s to `soak`. The default
-# composition gets more time than that, and large or rare ones get less.
+# The scenarios that are too slow for the quick tier, as GoogleTest filters. `soak` wins where both
+# lists match. A scenario that takes more than about 2 s of a slow processor belongs to `ci`, and one
+# that takes more than about 4 s to `soak`. Of a slow scenario with several compositions, CI runs the
+# cheapest. Each subject keeps its cheapest scenario in CI, however long that takes.
 set(ci_scenarios
-  Accountability.TheGraphSurvivesRestartTransferAndALiar
+  AheadAlone.WhatItCommittedIsNotReplacedByAClaimOfAnotherKind
+  AheadAlone.WhatItCommittedIsNotReplacedByAClaimWithoutProofs
+  Amnesia.ABackupFromBeforeAReadmissionIsOldToo
   Amnesia.ACopyIsNoMajorityWithOneThatWasAway
   Amnesia.ADiskOfTheFirstVersionIsToldFromAnOldCopyOfIt
-  Amnesia.ANewClusterAndOneThatRestartsAsAWholeComeUp
   Amnesia.ANewSiteComesUpThoughADiskIsLostAtOnce
-  Amnesia.AServerWithAnOldBackupKnowsIt
-  Amnesia.OneAfterTheOtherForgets
-  BadCarriers.ThatLieAreReplacedWithinTheBound
+  Amnesia.AServerWithAnOldBackupOfAPaxosSiteKnowsIt
+  Amnesia.AWipedAcceptorAndOneThatWasAwayOrderNothing
+  Amnesia.AWipedLeaderIsReplacedAndReadmitted
+  Amnesia.AWipedServerOfAPbftSiteIsReadmittedUnderLoad
+  Amnesia.CrashesWhileItLearnsDoNotMakeItForgetThatItForgot
+  Amnesia/DrawnLosses.TakeEffectInEveryWay/Paxos
+  BadCarriers.ThatStopAreReplacedWithinTheBound
+  BoundedEffects.ALeaderThatPadsOrRepeatsIsReplaced
+  BulkAlone.ASlowLinkBetweenSitesGivesItsLeaderTime
   CatchUp.*
   CatchUp/CopiesThatCross.*
-  CatchUp/TrustedUnderLoad.*
   CatchUp/LongQueue.*/SmallValues
+  CatchUp/TrustedUnderLoad.*
   CatchUp/UnderLoad.*/NewKeys50
-  CatchUp/UnderLoad.*/Overwrites*
-  ChangeRoute.TheFirstSiteLiesAboutResults
+  Changes/ChangeOf.ReplacesAServerWhileUpdatesWait/PaxosOverPbft
   Changes/LeadersAcrossEpochs.*/PbftOverPaxos
-  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
-  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Steward
-  Compositions/Bulk.WhatItsClientLeavesNoRoomFor*/PaxosOverPbft
-  Compositions/Move.FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay/PaxosOverPbft
-  Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPbft
+  Compositions/Bulk.SmallUpdatesOvertakeThoseThatWait/FlatPbft
+  Compositions/Bulk.SoDoManyOfAnotherSite/Steward
+  Compositions/Bulk.TheLargestUpdateCrossesEachLinkOnce/PaxosOverPbft
+  Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeaderInVersion7/FlatPbft
+  Compositions/ComposedStartWait.ARollingRestartWithTheDeclarationDoesNotOutlastTheWait/PaxosOverPaxos
+  Compositions/ComposedStartWait.ASiteRestoredFromBelowVersion2WaitsInARaisedCluster/PaxosOverPaxos
+  Compositions/ComposedStartWait.StrictRecoveryCoversABackupFromBelowVersion2/PaxosOverPaxos
+  Compositions/Fork.ASiteThatDiffersFromAQuorumStopsUntilItIsEmptiedAndTheOthersRaiseAnAlarm/PaxosOverPbft
+  Compositions/GreedyKey.AtMostQuadruplesTheMedianOfAnotherAndIsServedItself/Steward
+  Compositions/IdleSpace.ReturnsAtAllSitesThoughTheLeaderSiteHasRestarted/FlatPbft
+  Compositions/Move.FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay/Accountable
+  Compositions/RepairInSite.TakesANewerCheckpointWhenTheOthersHaveMovedOn/PaxosOverPaxos
+  Compositions/StartWait.ARestoredSiteWaitsForTheSiteThatKnowsBetter/PaxosOverPbft
+  Compositions/StartWait.AnEmptyLeaderSiteWaitsForTheSiteThatKnowsBetter/PaxosOverPbft
+  Compositions/TermsOfVersion7.DoNotEndInAnIdleSite/PaxosOverPbft
   Compositions/TermsOfVersion7.LeaveASlowLeaderOnlyItsShareOfTheTime/*
   CrashOnly/StableCheckpointAfterMerge.*
-  Determinism.OtherSeedsGiveOtherTraces
+  CrossSiteAnswers/AfterFailover.ACrashedServerInEachSiteCostsNothing/1
+  Disks/AllNodesLost.TheSiteRecoversFromTheOthers/0
   DrawnRot.DamagesRecordsAndMakesServersAbandonSteps
-  Evidence.AServerThatWasDownHearsOfItLater
+  Evidence.ASlanderConvincesNobody
+  FastLinks.NoUpdateIsDroppedWhileItWaitsForAProposal
+  Faults.AServerThatWasAwayCatchesUpByBatches
   Faults.EverythingAtOnceComesBack
-  Faults.LeadersThatStopComeBack
+  Faults.ServersThatDoNotLeadMayStop
+  ForkedHistory.AConfirmationFromBeforeTheForkDoesNotCount
+  ForkedHistory.ASiteThatMeetsOnlyOneOfTheOthersDoesNotTakeItsState
+  ForkedHistory.AfterAnUndeclaredRestoreStopsTheSiteThatKeptTheWrites
+  IdleAmnesia.ALeaderThatDoesNotBringTheSiteOnIsReplaced
+  IdleAmnesia.AServerOfAPbftSiteIsReadmitted
+  IdleAmnesia.TheLeaderIsReadmitted
   LaggingVoterAfterMerge.*
-  Leaders.NoneIsReplacedWithoutNeed
-  LostVoter/StableCheckpointOf.*/PbftOverPbft
-  Merges.InSpiteOfLyingSources
+  Latency.ElsewhereAtMostThreeCrossings
+  Latency.InTheLeaderSiteTwoCrossings
+  Links.CarryOneCopyOfTwoMessagesWhereSitesMayLie
+  LostShare.IsRecoveredAndSigns
   Merges/PowerLoss.*
+  Milliseconds/OneKnowsBetter.*
+  Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/1800
+  Overload.AClientWhoseUpdateWasDroppedForItsQuotaDoesNotCountAsWaiting
+  Overload.ASiteThatWasSlowAndCrashedDoesNotDelayAFailover
+  Overload.LargeUpdatesCostAtMostTwiceTheBytes
+  Overload.LargeUpdatesCostAtMostTwiceTheBytesUnderSteward
+  Overload.SmallUpdatesCostAtMostTwiceTheBytes
+  PaceEdge/*
+  PaceFromVersion7.LeavesNoServerAloneWhoseTermEndedJustBeforeTheRaise
+  PaceIsCalm.WhenAByzantineServerUrgesOneImpatientServerToLeave
+  PaceIsCalm.WhenAWholeSiteIsAwayForLessThanTheLinkTimeout
+  PaceIsCalm.WithSlowDisksInThreeSites
+  PaceIsCalm.WithTwelveServersOnTwoCores
+  PaceOfEntry.*
+  PaceOfLeaderSite.CannotDelayASiteByKeepingItsProposalsFromIt
+  PaceOfLeaderSite.GainsAtMostItsAllowanceByThatWithTheDefaultWindow
+  PaceOfLeaderSite.IsNotBlamedForUpdatesThatCameOutOfTurn
+  PaceOfLeaders.MakesNoClientOfThreeSitesRepeatAnUpdate
+  PaceOfLeaders.ThatDelayTheirProposalsEndsTheirRole
+  PaceOfLeaders.ThatIgnoreOneSessionEndsTheirRoleAfterOneBudget
+  PaceOfLinks.*BetweenTrustedSites
+  PaceOfLinks.ReplacesAForwarderThatDelaysOnlyAcknowledgements
+  PaceOfLinks.ReplacesASlowForwarder
+  PaceOfLinks.ReplacesASlowForwarderBetweenPaxosSites
+  PaceOfLinks.ReplacesASlowPeer
+  Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
+  Partitions.AMinorityOfSitesWritesNothingAndIsReadFrom
+  Quarantine/CopiesOfDifferentMoments.*
+  Quarantine/FirstStart.*
+  Quarantine/ManyLostDisks.*
+  Quarantine/ReadmittedSite.*
+  Reconfiguration.ASiteSignsWithItsRenewedSharesInTheNextEpoch
+  Reconfiguration.ASiteThatIsRestoredAcrossAChangeLearnsBeforeItVotes
+  Reconfiguration.GrowsChangesItsProtocolsAndShrinks
+  RedTeam.FourthForgedConstraintsWhileLeaderSitesChange
+  RedTeam.SecondATwoFacedRepresentativeOfTheLeaderSiteWithItsHelpers
+  RedTeam.ThirdPoisonedSharesInEverySite
+  Refresh.RealSharesAreRenewedToo
+  RenewalAndChange.ScheduledRenewalsGoOnAlthoughChangesComeMoreOften
+  RepairSources.AStewardSiteWithoutAQuorumTakesTheCertificateOfAnother
+  RepairSources.OneThatGivesLittleAndLateDoesNotHoldUpANewerCheckpoint
+  Sessions.ProcessesGetTheirOwnResultsAmongFaultsAndLiars
+  SharedPull.ANewSiteFetchesOneCopy
+  Sizes/OneSite.AFloodFromFarAwayHindersNobody/0
+  Sizes/OneSite.EquivocatingLeadersDoNotDivide/0
+  Sizes/OneSite.ForgedCertificatesConvinceNobody/0
+  Sizes/OneSite.ForgedViewChangesDoNotHinderANewLeader/0
+  Sizes/OneSite.ForgedViewChangesMoveNobody/0
+  Sizes/OneSite.LeadersThatStayBelowEveryTimeOutAreBearable/0
+  Sizes/OneSite.MuteServersAreDoneWithout/0
+  Sizes/OneSite.SilentLeadersAreReplaced/0
+  Sizes/OneSite.TwinsDoNotDivide/0
+  Sizes/OneSite.WhatIsSaidInTheWrongPlaceConvincesNobody/0
+  Sizes/OneSite.WithheldBodiesAreFoundElsewhere/0
+  Stalls.WhoCaughtUpWithBatchesFetchesNoMoreAndSuspectsAgain
+  StateOfALiar.IsNotInstalledBecauseItSaysSoUnderAnotherKind
+  Steward.ADeadRepresentativeIsReplaced
+  Steward.ALeaderSiteThatIsCutOffIsReplacedAndComesBack
+  Steward.AServerThatForgotIsReadmittedAndNeeded
+  StewardCatchUp.Drains*
+  StewardCatchUp.NeedsNoStateAfterAShortOutageOnABusyLink
+  StewardLiveness.WhatHasExpiredUnderOlderRulesIsWaitedForByNobody
+  StewardPace.ASiteThatWasCutOffCostsTheOthersNoRepresentative
+  StewardPace.AnOverloadOfSlowLinksReplacesNobody
+  StewardPace.RepresentativesFromBeforePaceAreReplacedForTheirAccepts
+  StewardSeeds.ThreeSitesOfFourWithLiars
+  Stores/InterruptedRecovery.*
+  Stores/RaiseDuringRecovery.*
+  ThreeSites.AnswersOfLiarsDoNotReachClients
+  TooManyLiars.InASiteLeaveProofsAgainstItsLeader
+  TooManyLiars.WhichAreAllOfASiteLeaveProofsAgainstIt
+  Transfer.AWipedServerBecomesLevelUnderLoad
+  TrustedCatchUp.*
+  TrustedRecovery.ExecutorsThatLoseAFetchedStateGetANewerOne
+  TrustedRecovery.NodesThatConfirmedAFetchedStateRestartWithoutIt
+  TrustedSite.KeepsItsThroughputBesideLyingExecutorsAndNamesThem
+  TrustedSite.ReadsIgnoreAnExecutorThatClaimsTheFuture
+  TrustedSite.ReadsStayQuickBesideASilentExecutor
+  TrustedSite.RefusesAnExecutorThatSpeaksAsATrustedNode
+  TrustedSite.StallsWithinTwoIntervalsWithoutEnoughExecutorsAndResumes
+  Users/Failover.TakesTheTimeOutAndLittleMore/0
+  WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle
+  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverSingle
+  WideViews/LyingSite.*/PbftOverSingle)
+
+set(soak_scenarios
+  Accountability.SitesAgreeOnTheGraph
+  Accountability.TheGraphSurvivesRestartTransferAndALiar
+  Amnesia.ANewClusterAndOneThatRestartsAsAWholeComeUp
+  Amnesia.AServerWhoseDataIsDamagedIsReadmittedUnderLoad
+  Amnesia.AServerWithAnOldBackupKnowsIt
+  Amnesia.OneAfterTheOtherForgets
+  Amnesia/DrawnLosses.TakeEffectInEveryWay/Pbft
+  BadCarriers.ThatLieAreReplacedWithinTheBound
+  BulkAlone.TheLogIsBoundedInBytes
+  ByzantineSeeds.OneSite
+  ByzantineSeeds.ThreeSites
+  CatchUp.SurvivesAChangeOfEpoch
+  CatchUp.SurvivesAPowerCutOfAllSources
+  CatchUp.SurvivesPowerCutsOfTheFetchingSite
+  CatchUp.SurvivesTheLossOfADiskInTheFetchingSite
+  CatchUp/CopiesThatCross.AreAtMostOnePointThree/NewKeys50
+  CatchUp/CopiesThatCross.AreAtMostOnePointThree/WidePbft50
+  CatchUp/FullLink.*
+  CatchUp/LongQueue.*/LargeValues
+  CatchUp/NeglectedSite.*
+  CatchUp/TrustedUnderLoad.TheSiteInstallsOneStateAndTheOthersKeepTheirRate/NewKeys90
+  CatchUp/TrustedUnderLoad.TheSiteInstallsOneStateAndTheOthersKeepTheirRate/Overwrites90
+  CatchUp/TrustedUnderLoad.TheSiteInstallsOneStateAndTheOthersKeepTheirRate/WidePbft90
+  CatchUp/UnderLoad.*/Accountability*
+  CatchUp/UnderLoad.*/NewKeys90
+  CatchUp/UnderLoad.*/WidePbft*
+  CatchUp/UnderLoad.TheSiteInstallsOneStateAndTheOthersKeepTheirRate/Overwrites50
+  CatchUp/UnderLoad.TheSiteInstallsOneStateAndTheOthersKeepTheirRate/Overwrites90
+  ChangeRoute.TheFirstSiteLiesAboutResults
+  Changes/ChangeOf.GoesOnWithoutAnAbsentServerWhichCatchesUpWithThreeChanges/PaxosOverPaxos
+  Changes/ChangeOf.GoesOnWithoutAnAbsentServerWhichCatchesUpWithThreeChanges/PaxosOverPbft
+  Changes/ChangeOf.GoesOnWithoutAnAbsentServerWhichCatchesUpWithThreeChanges/Steward
+  Changes/ChangeOf.GoesOnWithoutAnAbsentServerWhichCatchesUpWithThreeChanges/Trusted
+  Changes/ChangeOf.SurvivesAPowerCutAtTheEnd/PaxosOverPbft
+  Changes/LeadersAcrossEpochs.ADeadServerIsSkippedWithoutATimeout/PbftOverPaxos
+  Changes/LeadersAcrossEpochs.AReplacedServerDoesNotLeadAgain/PbftOverPaxos
+  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
+  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Steward
+  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/WidePaxos
+  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/WidePbft
+  Compositions/Bulk.ALeaderThatDiesUnderItIsReplaced/PaxosOverPbft
+  Compositions/Bulk.SmallUpdatesOvertakeThoseThatWait/PaxosOverPbft
+  Compositions/Bulk.SmallUpdatesOvertakeThoseThatWait/Steward
+  Compositions/Bulk.SoDoManyOfAnotherSite/FlatPbft
+  Compositions/Bulk.SoDoManyOfAnotherSite/PaxosOverPbft
+  Compositions/Bulk.WhatItsClientLeavesNoRoomForBehindTheWindowCostsNoLeader/*
+  Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeaderInVersion7/PaxosOverPbft
+  Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeaderInVersion7/Steward
+  Compositions/ComposedStartWait.ARollingRestartWithTheDeclarationDoesNotOutlastTheWait/PaxosOverPbft
+  Compositions/ComposedStartWait.ASiteRestoredFromBelowVersion2WaitsInARaisedCluster/PaxosOverPbft
+  Compositions/ComposedStartWait.StrictRecoveryCoversABackupFromBelowVersion2/PaxosOverPbft
+  Compositions/Fork.ASiteThatDiffersFromAQuorumStopsUntilItIsEmptiedAndTheOthersRaiseAnAlarm/PbftOverPaxos
+  Compositions/GreedyKey.AtMostQuadruplesTheMedianOfAnotherAndIsServedItself/PaxosOverPbft
+  Compositions/IdleSpace.*/PaxosOverPaxos
+  Compositions/IdleSpace.*/PaxosOverPbft
+  Compositions/IdleSpace.ReturnsAtAllSitesThoughTheLeaderSiteHasRestarted/Steward
+  Compositions/Move.FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay/PaxosOverPbft
+  Compositions/Move.FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay/Steward
+  Compositions/Repair.OfWhatTheScrubberFindsDisturbsNothing/PaxosOverPaxos
+  Compositions/Repair.OfWhatTheScrubberFindsDisturbsNothing/PaxosOverPbft
+  Compositions/Repair.OfWhatTheScrubberFindsDisturbsNothing/Steward
+  Compositions/RepairInSite.*/PaxosOverPbft
+  Compositions/RepairInSite.*/Steward
+  Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPaxos
+  Compositions/SiteAmnesia.AnEmptyLeaderSiteOfAnIdleClusterCountsAgain/PbftOverPbft
+  Compositions/SiteAmnesia.OldCopiesCountAgainAsOftenAsTheyArePutBack/PbftOverPbft
+  Compositions/StartWait.AnEmptyLeaderSiteWaitsForTheSiteThatKnowsBetter/Steward
+  Compositions/StartWait.AnEmptySiteOfARaisedClusterWaits/PaxosOverPbft
+  Compositions/StartWait.AnEmptySiteOfARaisedClusterWaits/Steward
+  Compositions/StartWait.StrictRecoveryNeedsNoDeclaration/PaxosOverPbft
+  Compositions/TermsOfVersion7.LeaveASlowLeaderOnlyItsShareOfTheTime/PaxosOverPbft
+  CrashOnly/StableCheckpointAfterMerge.ReachesTheServerThatTheSiteNeeds/Paxos
+  CrossSiteAnswers/AfterFailover.ACrashedServerInEachSiteCostsNothing/0
+  Determinism.ASeedGivesOneTrace
+  Determinism.OtherSeedsGiveOtherTraces
+  Disks/AllNodesLost.TheSiteRecoversFromTheOthers/1
+  Evidence.AServerThatWasDownHearsOfItLater
+  Fairness.IsFoundViolatedInVersion7WhereNobodyWatchesTheLeader
+  FastLinks.CarryMoreThanTheBaseWindowInARoundTrip
+  FastLinks.NoUpdateIsDroppedAfterAChangeOfTheLocalLeader
+  FastLinks.ProposalsKeepTheirSizeInVersion7
+  Faults.ACutSiteServesReadsAndCatchesUpOnItsReturn
+  Faults.ALyingServerNeverGetsPastAClient
+  Faults.AServerThatWasAwayForLongCatchesUpBySnapshot
+  Faults.LeadersThatStopComeBack
+  Forwarding.AFaultyClientDoesNotSteerOthersToACrashedServer
+  IdleAmnesia.AServerThatWaitsForEverGetsLittleAndReplacesNobody
+  LaggingVoterAfterMerge.SkipsAnInstallationWhoseStateIsGone
+  Leaders.NoneIsReplacedWithoutNeed
+  Leaders.OfPaxosSitesAreReplaced
+  Leaders.OfPbftSitesAreReplaced
+  Links.CarryOneCopyOfOneMessageForEachBatchOfFiveSites
+  Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
+  Load.MemoryStaysBounded
+  LostShare.RenewalsDoNotMakeASiteDependOnAFaultyServer
+  LostSite.DoesNotGoOnWithAnotherThatMissedWhatItForgot
+  LostSite.SignsWithSharesThatWereRenewedAndRenewsThemAgain
+  LostVoter/StableCheckpointOf.OutlivesTheRestartOfAllWhoHoldIt/PbftOverPbft
+  Merges.InSpiteOfCrashesOfTheWholeSite
+  Merges.InSpiteOfLyingSources
+  Merges.SoonOnSlowMachines
+  Merges/PowerLoss.JustBeforeTheInstallationDoesNotStopTheSite/PaxosOverPbft
+  Merges/PowerLoss.JustBeforeTheInstallationDoesNotStopTheSite/PaxosOverTrusted
+  Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PaxosOverPaxos
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PaxosOverPbft
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PbftOverPbft
-  Milliseconds/OneKnowsBetter.*
-  Milliseconds/PaceOfEntryAtDelay.*/?0
-  Milliseconds/PaceOfEntryAtDelay.*/300
-  PaceOfEntry.*
-  PaceEdge/*
+  Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PbftOverSingle
+  Milliseconds/OneKnowsBetter.*/0
+  Milliseconds/OneKnowsBetter.AReadmittedServerIsThereWhenAnotherFails/1
+  Milliseconds/OneKnowsBetter.AReadmittedServerIsThereWhenTheLeaderFails/2
+  Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/10
+  Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/300
+  Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/40
   PaceFromVersion7.ReplacesSlowLeadersAfterARollingRestartAndTheRaise
   PaceIsCalm.AfterAShortLossOnABusyLink
   PaceIsCalm.BesideSlanderingFollowers
   PaceIsCalm.WhileALeaderThrottlesAHeavyClientInOneSite
-  PaceIsCalm.WithLargeUpdatesInOneSite
-  PaceIsCalm.WithPausesInOneSite
-  PaceIsCalm.WithSlowDisksInThreeSites
-  PaceOfLeaderSite.IsNotBlamedForOneSlowReceiver
-  PaceOfLeaders.CountsMoreThanTheOldestEightUpdates
-  PaceOfLeaders.DoesNotCountPaddingAsLoad
-  PaceOfLeaders.EndsTheRoleOfALeaderThatStarves*
-  PaceOfLeaders.MakesNoClientOfThreeSitesRepeatAnUpdate
-  PaceOfLinks.*BetweenTrustedSites
-  PaceOfLinks.ReplacesAForwarderThatDelaysOnlyAcknowledgements
-  PaceOfLinks.ReplacesASlowPeer
-  Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
-  Partitions.ALeaderSiteThatComesAndGoes
-  Quarantine/CopiesOfDifferentMoments.*
-  QuarantineEnd.AServerThatTooFewPeersRememberVotesInTheNextEpoch
-  Quarantine/FirstStart.*
-  Quarantine/ManyLostDisks.*
-  Quarantine/ReadmittedSite.*
-  Reconfiguration.GrowsChangesItsProtocolsAndShrinks
-  Refresh.AServerThatMissedTheLastRenewalSignsAgain
-  Refresh.SharesAreRenewedAtIntervalsUnderLoad
-  RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
-  Sessions.ProcessesGetTheirOwnResultsAmongFaultsAndLiars
-  Sizes/OneSite.AFloodFromFarAwayHindersNobody/0
-  Sizes/OneSite.ForgedCertificatesConvinceNobody/0
-  Sizes/OneSite.LeadersThatAreAlwaysLateAreReplaced/0
-  Sizes/OneSite.MutatedMessagesDoNoHarm/0
-  Sizes/OneSite.MuteServersAreDoneWithoutUnderLoad/0
-  Stalls.ALeaderThatOrdersNoTimeOutsIsReplaced
-  Stalls.ALiarThatIsRebornForSomeHoldsNoViewUp
-  Stalls.AViewChangeThatCannotBePassedOnHoldsNoViewUp
-  StateOfALiar.IsNotInstalledBecauseItSaysSoUnderAnotherKind
-  StewardCatchUp.Drains*
-  StewardCatchUp.EachServer*HalfLoad
-  Steward.ABusySiteIsServedLikeTheOthers
-  Steward.ADeadRepresentativeIsReplaced
-  Steward.ALeaderSiteThatIsCutOffIsReplacedAndComesBack
-  Steward.AServerThatForgotIsReadmittedAndNeeded
-  Steward.AServerThatForgotKeepsOutOfWhatIsUnderWay
-  Steward.ASiteThatWasAwayForLongTakesTheStateOfAnother
-  Steward.AllComeBackFromTheirDisks
-  Steward.TheFormOfThePapersWorks
-  StewardLiveness.ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon
-  StewardSeeds.ThreeSitesOfFour
-  Stores/InterruptedRecovery.*
-  Stores/RaiseDuringRecovery.*
-  ThreeSites.AnswersOfLiarsDoNotReachClients
-  ThreeSites.EquivocatingLeadersDoNotDivideSites
-  ThreeSites.FalseAccusationsFallBack
-  ThreeSites.PoisonedSharesCostLittleAndBlameTheGuilty
-  TooManyLiars.WhichAreAllOfASiteLeaveProofsAgainstIt
-  Transfer.AWipedServerBecomesLevelUnderLoad
-  TrustedCatchUp.*
-  TrustedReconfiguration.ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIsDown
-  TrustedRecovery.APbftSiteTakesTheStateOfExecutorsThroughTheirRelays
-  TrustedRecovery.ASiteTakesTheStateOfAPbftSiteAndThenKnowsAnOldUpdate
-  TrustedRecovery.ExecutorsThatLoseAFetchedStateGetANewerOne
-  TrustedRecovery.NodesThatConfirmedAFetchedStateRestartWithoutIt
-  TrustedSite.CompromisedTrustedNodesDoNotHarmOtherSitesUnderWidePbft
-  Users/Failover.TakesTheTimeOutAndLittleMore/2
-  WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle
-  WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PbftOverSingle
-  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PbftOverSingle
-  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPbft
-  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PbftOverSingle
-  WideViews/EachComposition.NoneIsReplacedWithoutNeed/PaxosOverPbft
-  WideViews/EachComposition.OneLeaderSiteAfterTheOtherIsCutOff/PaxosOverPaxos
-  WideViews/EachComposition.OneLeaderSiteAfterTheOtherIsCutOff/PaxosOverPbft
-  WideViews/LyingSite.ThatStarvesAnotherIsReplaced/PbftOverSingle)
-
-set(soak_scenarios
-  Accountability.SitesAgreeOnTheGraph
-  ByzantineSeeds.OneSite
-  ByzantineSeeds.ThreeSites
-  CatchUp/FullLink.*
-  CatchUp/LongQueue.*/LargeValues
-  CatchUp/NeglectedSite.*
-  CatchUp/UnderLoad.*/Accountability*
-  CatchUp/UnderLoad.*/NewKeys90
-  CatchUp/UnderLoad.*/WidePbft*
-  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/WidePaxos
-  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/WidePbft
-  Determinism.ASeedGivesOneTrace
-  Faults.ACutSiteServesReadsAndCatchesUpOnItsReturn
-  Faults.AServerThatWasAwayForLongCatchesUpBySnapshot
-  Leaders.OfPaxosSitesAreReplaced
-  Leaders.OfPbftSitesAreReplaced
-  Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
-  Load.MemoryStaysBounded
-  LostSite.DoesNotGoOnWithAnotherThatMissedWhatItForgot
-  LostSite.SignsWithSharesThatWereRenewedAndRenewsThemAgain
   PaceIsCalm.WhileALeaderThrottlesAHeavyClientInThreeSites
   PaceIsCalm.WhileSlowUpdatesKeepTheReceiversOfLinksBusy
   PaceIsCalm.WithAThousandClientsInOneSite
   PaceIsCalm.WithAThousandClientsInThreeSites
   PaceIsCalm.WithAThousandClientsOnTwoCores
+  PaceIsCalm.WithLargeUpdatesInOneSite
   PaceIsCalm.WithLargeUpdatesInThreeSites
+  PaceIsCalm.WithPausesInOneSite
   PaceIsCalm.WithPausesInThreeSites
   PaceIsCalm.WithSlowThresholdSignatures
   PaceIsCalm.WithTwelveServersOnTwoCoresForAMinute
+  PaceOfEntry.ASlowServerDeposesNoLeaderSite
+  PaceOfLeaderSite.IsNotBlamedForOneSlowReceiver
   PaceOfLeaderSite.IsNotBlamedForSlowEntryServers
   PaceOfLeaderSite.ReplacesAPbftSiteThatDelaysEveryone
+  PaceOfLeaders.CountsMoreThanTheOldestEightUpdates
+  PaceOfLeaders.DoesNotCountPaddingAsLoad
+  PaceOfLeaders.EndsTheRoleOfALeaderThatStarvesASignerAndWithholdsItsShares
   PaceOfLeaders.GivesAnAttackerOnlyOneBudgetAfterAllLeadersWereSlow
+  PaceOfLeaders.ThatKeepAProposalInFlightEndsTheirRole
+  PaceOfLinks.ReplacesASecondSlowPeerWhileASenderIsDown
   PaceSweep/*
+  Partitions.ALeaderSiteThatComesAndGoes
   Partitions.LinksThatCarryNextToNothingHoldLittleAndRecover
+  QuarantineEnd.AServerThatTooFewPeersRememberVotesInTheNextEpoch
+  Reconfiguration.ASiteThatWasCutOffFetchesACheckpointOfTheNewestEpoch
+  RedTeam.FifthPartitionsJustWhenViewsChange
+  RedTeam.SixthEverythingAtOnceAndBadClients
   Refresh.AServerThatMissedRenewalsSignsAgain
+  Refresh.AServerThatMissedTheLastRenewalSignsAgain
   Refresh.CrashesDuringRenewalsLeaveUsableShares
+  Refresh.SharesAreRenewedAtIntervalsUnderLoad
+  RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
+  Seeds/SiteAmnesiaSeeds.EachSiteInTurnUnderFaults/10
+  Seeds/SiteAmnesiaSeeds.EachSiteInTurnUnderFaults/6
+  Settings/PaceOfFullWindow.DoesNotBlameTheLeaderSite/Unoptimised
+  Sites/CrossSiteAnswers.ComeQuicklyOnceTheClientAvoidsASiteThatDropsItsUpdates/Pbft
   SitesOfTen.TolerateFiveThatDivideTheLeaderSite
   SitesOfTen.TolerateFiveThatStopTheLeaderSite
   SitesOfTen.TolerateFour*
   SitesOfTen.TolerateSome*
   SitesOfTen.TolerateThree*
   Sizes/OneSite.*/1
+  Sizes/OneSite.LeadersThatAreAlwaysLateAreReplaced/0
+  Sizes/OneSite.MutatedMessagesDoNoHarm/0
+  Sizes/OneSite.MuteServersAreDoneWithoutUnderLoad/0
   Stalls.ALeaderThatOrdersNoAcknowledgementsIsReplaced
+  Stalls.ALeaderThatOrdersNoTimeOutsIsReplaced
+  Stalls.ALiarThatIsRebornForSomeHoldsNoViewUp
+  Stalls.AViewChangeThatCannotBePassedOnHoldsNoViewUp
+  Steward.ABusySiteIsServedLikeTheOthers
+  Steward.AServerThatForgotKeepsOutOfWhatIsUnderWay
+  Steward.ASiteThatWasAwayForLongTakesTheStateOfAnother
+  Steward.AllComeBackFromTheirDisks
+  Steward.TheFormOfThePapersWorks
   StewardCatchUp.*NineTenths*
+  StewardCatchUp.EachServerInstallsOneStateAtHalfLoad
   StewardCatchUp.Survives*
   StewardLiveness.AServerThatWasAwayCatchesUpWhateverOldCheckpointsItIsShown
+  StewardLiveness.ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon
+  StewardLiveness.ASiteWithADeadServerGetsASnapshotWhileCheckpointsRace
+  StewardLiveness.NobodyHasOtherSitesSendItStateThatItsSiteHas
+  StewardLiveness.ServersThatRestartAndASiteThatWasCutOffKeepTheOthersCompany
+  StewardSeeds.ThreeSitesOfFour
   Swarm.FlatPaxosOf3
   Swarm.FlatPaxosOf5
   Swarm.FlatPbftOf10
   Swarm.FlatPbftOf4
   Swarm.FlatPbftOf7
   Swarm.PaxosOverPaxos
+  Swarm.PaxosOverPbft
   Swarm.PaxosOverSingle
   Swarm.PbftOverPaxos
   Swarm.PbftOverPbft
@@ -178,14 +345,29 @@ set(soak_scenarios
   ThreeSites.ACensoredSiteGetsItsTurn
   ThreeSites.ALyingDealerIsFoundOutAndSharesAreRenewed
   ThreeSites.AServerFetchesItsStateInSpiteOfLiars
+  ThreeSites.EquivocatingLeadersDoNotDivideSites
+  ThreeSites.FalseAccusationsFallBack
+  ThreeSites.MutatedMessagesDoNoHarm
+  ThreeSites.PoisonedSharesCostLittleAndBlameTheGuilty
   ThreeSites.SiteDataFindsAWayAroundThoseWhoWithholdIt
   ThreeSites.WhatSitesHaveSaidMeansNothingWhenItComesAgain
+  Time/AgreedTime.LeasesChangeHandsOnlyAfterTheyHaveEnded/PaxosOverPbft
+  Time/AgreedTime.LeasesChangeHandsOnlyAfterTheyHaveEnded/PbftOverPaxos
+  Time/AgreedTime.LeasesChangeHandsOnlyAfterTheyHaveEnded/Trusted
+  Time/AgreedTime.ReportsAloneCountAsProgress/PaxosOverPbft
+  Time/AgreedTime.ReportsAloneCountAsProgress/PbftOverPaxos
   TooManyLiars.DoNoOtherHarmWhateverTheyDo
   TooManyLiars.WhichAreTwoOfFourSitesLeaveProofsAgainstTheOneThatLed
   TooManyLiars.WhoAreTwoEachDoNoOtherHarm
   Transfer.ACrashAtAnyTimeAfterTheInstallationLeavesTheSnapshot
   Transfer.GoesOnAfterACrashInSpiteOfALiarAndASilentServer
   TrustedCatchUp.SurvivesRestartsOfNodesAndExecutorsAndTheLossOfADisk
+  TrustedReconfiguration.ANewSiteGetsTheStateAlthoughARelayOfEachOldSiteIsDown
+  TrustedRecovery.APbftSiteTakesTheStateOfExecutorsThroughTheirRelays
+  TrustedRecovery.ASiteTakesTheStateOfAPbftSiteAndThenKnowsAnOldUpdate
+  TrustedSite.CompromisedTrustedNodesDoNotHarmOtherSitesUnderWidePbft
+  Users/Failover.TakesTheTimeOutAndLittleMore/1
+  Users/Failover.TakesTheTimeOutAndLittleMore/2
   WideViews.UnderLoad
   WideViews/*/PaxosOverMixed
   WideViews/*/PbftOverPbft
@@ -194,6 +376,15 @@ set(soak_scenarios
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PbftOverSingle
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPbft
+  WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PbftOverSingle
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPbft
-  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPaxos)
+  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PbftOverSingle
+  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPaxos
+  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPbft
+  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PbftOverSingle
+  WideViews/EachComposition.NoneIsReplacedWithoutNeed/PaxosOverPaxos
+  WideViews/EachComposition.NoneIsReplacedWithoutNeed/PaxosOverPbft
+  WideViews/EachComposition.NoneIsReplacedWithoutNeed/PbftOverSingle
+  WideViews/EachComposition.OneLeaderSiteAfterTheOtherIsCutOff/*
+  WideViews/LyingSite.ThatProposesNothingIsReplaced/PbftOverSingle)

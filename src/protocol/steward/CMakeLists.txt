@@ -13,4 +13,5 @@ steward_cold(steward_hierarchy_testing)
 steward_test(hierarchy
   SOURCES context_test.cc core_test.cc decode_test.cc given_outside_test.cc history_test.cc liars_test.cc
     opening_test.cc rounds_test.cc swarm_test.cc time_outs_test.cc
-  DEPS steward_hierarchy_testing HEADERS wire JOINED)
+  DEPS steward_hierarchy_testing HEADERS wire JOINED
+  SOAK Sizes/*Swarms.*/3x7 Sizes/*Swarms.*/4x4 Sizes/*Swarms.*/5x4)
