@@ -191,7 +191,7 @@ class Comments(ListCase):
                     "# Malicious code was found in tint\nAll versions are affected",
                     "# tint was hijacked in versions before 5.7.0", "# tint: backdoor in >= 5.6.0",
                     "# tint has a backdoor in 5.6.x", "x@1 # tint was hijacked, versions 5.6.0 to 5.6.3",
-                    "# tint steals tokens in 5.6.0 and later")
+                    "# tint steals tokens in 5.6.0 and later", "# tint was hijacked in 5.6.0-5.6.3")
 
     def test_a_header_keeps_its_meaning(self):
         for table in ("Package,Version,Fixed\ntint,5.6.0,5.6.1", "Package,Fixed version\ntint,5.7.0",
@@ -233,6 +233,11 @@ class FixedVersions(ListCase):
     def test_several_fixed_versions(self):
         self.expect(DOUBT, *(f"tint 5.6.0 fixed: 4.1.1{gap}5.6.1" for gap in (" (LTS), ", " / ", "; ", " & ")),
                     "tint\nfixed:\n - v5.6.1", "# Package,Version,Fixed\ntint,unknown,5.6.1")
+
+    def test_only_a_word_of_the_same_clause_denies_a_fix(self):
+        self.expect(DOUBT, "tint 5.6.0 is compromised. Upgrade to tint@5.6.1",
+                    "tint 5.6.0 (malicious), upgrade to tint@5.6.1")
+        self.expect(SURE, "Don’t upgrade to tint@5.6.1")
 
     def test_bad_versions_stay_corrupt(self):
         self.expect(SURE, "Malicious update to tint 5.6.1", "Don't upgrade to tint@5.6.1")

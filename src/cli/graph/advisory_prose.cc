@@ -121,10 +121,20 @@ bool ends_fix(ProseWords words, std::size_t index, char separator, bool has_vers
   return gap_before(words, index).find_first_of(ends) != kNowhere || excludes_version(words[index]);
 }
 
-// The "t" is what remains of "don't".
-bool denies_fix(std::string_view word) {
-  return is_among(word,
-                  " no not t never yet without partly partially incomplete malicious compromised ");
+// Whether the previous word denies the label at `index`. The "t" is what remains of "don't". An
+// adjective that ends a clause, as in "is compromised. Upgrade to", describes something else.
+bool denies_fix(ProseWords words, std::size_t index) {
+  const std::string_view word = words[index - 1];
+  if (is_among(word, " no not t don’t never yet without partly partially ")) return true;
+  return is_among(word, " incomplete malicious compromised ") && !word.ends_with('.') &&
+         continues_phrase(words, index);
+}
+
+// "5.6.0-5.6.3" is a range, but "5.6.0-1.1" is one version with a revision.
+bool is_hyphenated_range(std::string_view word) {
+  const std::string_view first = take_until(word, '-');
+  return is_dotted_version(first) && is_dotted_version(word) &&
+         std::ranges::count(first, '.') == std::ranges::count(word, '.');
 }
 
 // Reads the versions that follow a label of `begin` words. Returns the number of words in the whole
@@ -180,7 +190,7 @@ std::vector<FixedVersion> take_fixed_versions(std::string& line, char separator)
     const ProseWords rest =
         std::span(words).subspan(i, std::min(words.size() - i, kMostWordsOfFix));
     const std::size_t label = size_of_fix_label(rest);
-    if (label == 0 || (i > 0 && denies_fix(words[i - 1]))) continue;
+    if (label == 0 || (i > 0 && denies_fix(words, i))) continue;
     const std::size_t size = read_fixed(rest, label, separator, found);
     if (size == 0) continue;
     // Quotes stay, because they may enclose a cell.
@@ -202,7 +212,7 @@ bool states_range(std::string_view text) {
     const bool is_open = rest.data() != word.data() || word.ends_with('+') ||
                          rest.ends_with(".x") || rest.ends_with(".*");
     const bool is_bound = without_operator(before).empty() || is_range_word(before);
-    if (is_dotted_version(rest) && (is_open || is_bound)) return true;
+    if (is_dotted_version(rest) && (is_open || is_bound || is_hyphenated_range(rest))) return true;
     if (has_version && is_among(word, " later earlier newer older above below ")) return true;
     if (is_among(before, " all any every ") && is_among(word, " version versions ")) return true;
     has_version |= is_dotted_version(rest);
