@@ -52,8 +52,7 @@ bool is_plain_query(BytesView frame) {
 }
 
 std::uint64_t draw_nonce() {
-  const crypto::SecretBytes drawn = crypto::SecretBytes::random(sizeof(std::uint64_t));
-  return read_u64(drawn.view(), 0);
+  return read_u64(crypto::SecretBytes::random(sizeof(std::uint64_t)).view(), 0);
 }
 
 }  // namespace
@@ -198,8 +197,9 @@ bool ServerHost::stop_unless_stuck() {
     if (stuck > (has_saved_steps_ ? Duration(0) : kPatienceWithDisk)) return false;
   }
   has_saved_steps_ = false;
-  // The last sync happens here, because nothing watches the destructor.
-  if (!failed_ && watch_.stuck().other == Duration(0)) write(true, {});
+  // Nothing watches the destructor, so the last sync is here. A full queue would block write().
+  while (!writing_.is_idle() && watch_.stuck().other == 0s) std::this_thread::sleep_for(1ms);
+  if (!failed_ && writing_.is_idle()) write(true, {});
   while (!signing_.stop_within(kStopPoll) || !verifying_.stop_within(kStopPoll) ||
          !verifying_clients_.stop_within(kStopPoll) || !writing_.is_idle()) {
     if (watch_.stuck().other > kPatienceAtStop) return false;
