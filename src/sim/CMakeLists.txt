@@ -23,8 +23,10 @@ steward_library(sim
     workloads/collection_commands.cc workloads/collection_site.cc workloads/collection_users.cc
     workloads/queue_consumer.cc
     faults/missed_installation.cc drawn_limits.cc
+    budget.cc profile.cc checks/answer_bound.cc faults/fault_family.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
+steward_fail_on_violations(steward_sim)
 steward_test(sim
   SOURCES faults/ambush_test.cc checks/checker_test.cc cluster/costs_test.cc cluster/cpu_test.cc
     cluster/disk_test.cc checks/durability_test.cc event_queue_test.cc faults/fault_plan_test.cc
@@ -34,6 +36,7 @@ steward_test(sim
     faults/disk_faults_test.cc cluster/epoch_driver_test.cc faults/fault_injector_test.cc
     cluster/supervisor_test.cc
     attacks/attacks_pace_test.cc workloads/message_users_test.cc workloads/collection_users_test.cc
-    checks/reference_test.cc
+    checks/reference_test.cc testing/violations_test.cc budget_test.cc profile_test.cc checks/answer_bound_test.cc
+    faults/lost_voter_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)

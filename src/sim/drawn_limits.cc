@@ -10,6 +10,9 @@ constexpr std::uint64_t kFullLoad = 32;  // one run in so many
 constexpr Duration kShortestThought{10'000};
 constexpr Duration kLongestThought{200'000};
 constexpr Duration kShortestPatience{200'000};
+constexpr Duration kLongestDensePatience{300'000};
+constexpr Duration kShortestLightThought{60'000};
+constexpr std::uint32_t kMostLightUsers = 2;
 constexpr Duration kLongestWay{10'000};  // between servers of a site
 constexpr Duration kNearestSites{1'000};
 constexpr std::uint32_t kSmallestBatch = 512;   // bytes
@@ -38,18 +41,21 @@ std::int64_t weight_of_update(const ClusterConfig& config) {
 WorldOptions with_drawn_load(const ClusterConfig& config, const RunOptions& options) {
   WorldOptions world = options.world;
   Random random(options.world.seed ^ 0x10adULL);
+  const bool light = is_light(options.profile);
+  if (light) world.workload.users = std::min(world.workload.users, kMostLightUsers);
   world.workload.users = 1 + static_cast<std::uint32_t>(random.below(world.workload.users));
   // Some runs as fast as it goes.
-  if (random.below(kFullLoad) == 0) return world;
-  world.workload.think =
-      random.between(kShortestThought, kLongestThought) * weight_of_update(config);
+  if (random.below(kFullLoad) == 0 && !light) return world;
+  const Duration shortest = light ? kShortestLightThought : kShortestThought;
+  world.workload.think = random.between(shortest, kLongestThought) * weight_of_update(config);
   return world;
 }
 
 ClusterConfig with_drawn_limits(ClusterConfig config, const RunOptions& options) {
   Random random(options.world.seed ^ 0x817d0ULL);
   OrderingConfig& ordering = config.ordering;
-  if (random.below(4) == 0) return config;
+  const bool is_dense = options.profile == Profile::kDense;
+  if (random.below(4) == 0 && !is_dense) return config;
   const std::uint32_t interval = kShortestInterval << random.below(5);
   const std::uint32_t window = 1 + static_cast<std::uint32_t>(random.below(ordering.local_window));
   ordering.checkpoint_interval = std::min(ordering.checkpoint_interval, interval);
@@ -57,6 +63,7 @@ ClusterConfig with_drawn_limits(ClusterConfig config, const RunOptions& options)
   // A full window takes batches that are full.
   ordering.max_batch_bytes = std::min(ordering.max_batch_bytes, kSmallestBatch << random.below(7));
   Duration& patience = config.timeouts.view_change;
+  if (is_dense) patience = std::min(patience, kLongestDensePatience);
   patience = random.between(std::min(patience, kShortestPatience), patience);
   Duration& latency = config.topology.local.latency;
   latency = random.between(latency, std::max(latency, kLongestWay));

@@ -51,6 +51,7 @@ void EventQueue::cancel(const EventId& event) {
 
 void EventQueue::run_until(Duration end) {
   while (!heap_.empty() && heap_.front().when <= end) {
+    if (guard_) guard_();
     std::pop_heap(heap_.begin(), heap_.end(), kIsLater);
     const EventId event = heap_.back();
     heap_.pop_back();

@@ -36,6 +36,8 @@ class EventQueue {
 
   // Runs everything due up to `end`, which is the time afterwards.
   void run_until(Duration end);
+  // `guard` may throw to end run_until(). An empty one removes the last.
+  void before_each(Action guard) { guard_ = std::move(guard); }
 
   // Of the running event. The events that it asks for inherit them.
   Hops hops() const { return hops_; }
@@ -56,6 +58,7 @@ class EventQueue {
 
   Duration now_{0};
   Hops hops_;
+  Action guard_;
   std::uint64_t last_number_ = 0;
   std::uint64_t executed_ = 0;
   std::vector<EventId> heap_;  // It still holds cancelled events.

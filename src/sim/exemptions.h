@@ -170,8 +170,13 @@ inline bool pace_updates_end(Duration best_mean, Duration bound) { return best_m
 
 // "Clients pause longer after an outage". Their own pauses do not count as unfairness of the
 // servers, but the bound of progress includes them. `extra_delay` is the client's own estimate.
-inline bool is_own_pause(bool has_asked_during_faults, Duration excess, Duration extra_delay) {
-  return has_asked_during_faults || excess <= extra_delay;
+// A request from the time of the faults may also have reached the longest retry period.
+inline Duration longest_retry_period(const ClusterConfig& config) {
+  return 8 * config.timeouts.client_retry;
+}
+inline Duration own_pause(const ClusterConfig& config, bool has_asked_during_faults,
+                          Duration extra_delay) {
+  return extra_delay + (has_asked_during_faults ? longest_retry_period(config) : 0s);
 }
 
 // "A site can stay behind under load": with less, they get messages more slowly than others make

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "common/check.h"
+#include "sim/budget.h"
 #include "sim/checks/liveness.h"
 #include "sim/checks/pace_bound.h"
 #include "sim/exemptions.h"
@@ -78,31 +79,59 @@ void lose_share_within_bounds(World& world, ServerId server, Duration bound) {
 // A server keeps its disk if its site could not tolerate the loss.
 void demand_recovery_in_last_epoch(World& world, const std::vector<ServerId>& wiped,
                                    Duration bound) {
-  if (wiped.empty() || world.chain().current().number == 0) return;
+  if (world.chain().current().number == 0) return world.miss_premise();
+  const auto before = world.disk_faults().lost_disks().wiped;
   for (const ServerId server : wiped) world.inject(LoseDisk{server, LoseDisk::How::kWiped});
+  if (world.disk_faults().lost_disks().wiped == before) world.miss_premise();
   world.heal();
   (void)world.settle(bound);
 }
 
-// What a seed may demand of a cluster that is healed.
+// What a seed may demand of a cluster that is healed. No phase begins after a violation.
 void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration settle) {
-  if (drawn.loses_share) lose_share_within_bounds(world, *drawn.loses_share, bound);
-  if (!world.settle(settle)) return;
+  const auto begins = [&world](const char* phase) {
+    if (!world.checker().violations().empty()) return false;
+    world.begin_phase(phase);
+    return true;
+  };
+  world.heal();
+  if (drawn.loses_share && begins("lost key share")) {
+    lose_share_within_bounds(world, *drawn.loses_share, bound);
+  }
+  if (begins("rest")) world.settle(settle);
   const std::optional<SiteId> lost = world.disk_faults().lost_site();
-  if (lost && !demand_vote_of_site(world, *lost, bound)) return;
-  if (drawn.misses_renewal && !demand_missed_shares(world, bound)) return;
-  if (drawn.loses_voter && !demand_stable_checkpoint(world, *drawn.loses_voter, bound)) return;
-  if (drawn.misses_installation &&
-      !demand_vote_after_installation(world, *drawn.misses_installation, bound)) {
-    return;
+  if (lost && begins("lost site votes")) demand_vote_of_site(world, *lost, bound);
+  if (drawn.misses_renewal && begins("missed renewal")) demand_missed_shares(world, bound);
+  if (drawn.loses_voter && begins("lost checkpoint voter")) {
+    demand_stable_checkpoint(world, *drawn.loses_voter, bound);
   }
-  if (drawn.initial_damage && !demand_repair_after_change(world, *drawn.initial_damage, bound)) {
-    return;
+  if (drawn.misses_installation && begins("missed installation")) {
+    demand_vote_after_installation(world, *drawn.misses_installation, bound);
   }
-  if (drawn.misses_changes) demand_catching_up(world, *drawn.misses_changes, bound);
-  if (!world.checker().violations().empty()) return;
-  demand_recovery_in_last_epoch(world, drawn.wiped_in_last_epoch, bound);
-  if (drawn.pace) demand_pace(world, *drawn.pace);
+  if (drawn.initial_damage && begins("damaged initial state")) {
+    demand_repair_after_change(world, *drawn.initial_damage, bound);
+  }
+  if (drawn.misses_changes && begins("missed changes")) {
+    demand_catching_up(world, *drawn.misses_changes, bound);
+  }
+  if (!drawn.wiped_in_last_epoch.empty() && begins("wiped in the last epoch")) {
+    demand_recovery_in_last_epoch(world, drawn.wiped_in_last_epoch, bound);
+  }
+  if (drawn.pace && begins("pace")) demand_pace(world, *drawn.pace);
+  if (drawn.first_site_loss && begins("rebuilt first site")) {
+    demand_rebuilt_first_site(world, *drawn.first_site_loss, bound);
+  }
+}
+
+// Returns false if the run has stopped at a violation.
+bool run_under_faults(World& world, const RunOptions& options, Duration duration) {
+  while (world.now() < duration) {
+    world.run_for(std::min(kProbeInterval, duration - world.now()));
+    if (options.probe) options.probe(world);
+    if (options.stop_at_violation && !world.checker().violations().empty()) return false;
+  }
+  if (options.reconfigure) world.reconfigurer().draw_changes(false);
+  return true;
 }
 
 }  // namespace
@@ -163,6 +192,8 @@ Report report_of(const World& world) {
   report.first_site_lies = world.corruption().is_byzantine(0);
   report.messages = world.network().delivered();
   report.events = world.events().executed();
+  report.received_bytes = world.received_bytes();
+  report.phases = world.phases();
   report.max_backlog = world.cluster().max_backlog();
   report.lost_disks = world.disk_faults().lost_disks();
   report.max_queued_events = world.cluster().max_queued_events();
@@ -178,8 +209,10 @@ Report report_of(const World& world) {
 FaultPlan plan_of(const ClusterConfig& config, const RunOptions& options) {
   const DrawnRun drawn = draw_run(config, options);
   // Apart from the world's own numbers, so that a run without faults is the same run otherwise.
-  FaultPlan plan = make_fault_plan(config, options.faults, options.duration + drawn.extra_time,
-                                   Random(options.world.seed ^ 0xfa017ULL));
+  const Random random(options.world.seed ^ 0xfa017ULL);
+  if (drawn.family) return make_dense_fault_plan(config, *drawn.family, options.duration, random);
+  FaultPlan plan =
+      make_fault_plan(config, options.faults, options.duration + drawn.extra_time, random);
   for (const Episode& episode : drawn.episodes) plan.episodes.push_back(episode);
   for (const Episode& outage : drawn.outages) add_outage(outage, plan);
   std::ranges::stable_sort(plan.episodes, {}, &Episode::from);
@@ -207,37 +240,26 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   BulkWriters bulk_writers(world);
   if (drawn.bulk_pause) bulk_writers.start(*drawn.bulk_pause);
   if (drawn.burst) bulk_writers.burst_after(*drawn.burst);
-  const auto stopped = [&] {
-    return options.stop_at_violation && !world.checker().violations().empty();
-  };
-  const Duration duration = end_of_faults(plan, options.duration);
-  while (world.now() < duration && !stopped()) {
-    world.run_for(std::min(kProbeInterval, duration - world.now()));
-    if (options.probe) options.probe(world);
-  }
-  if (options.reconfigure) world.reconfigurer().draw_changes(false);
-  const bool changes = exemptions::may_wait_for_change(options.reconfigure, may_readmit(world));
-  const Duration bound = options.bound.value_or(
-      progress_bound(config, duration) +
-      (changes ? progress_bound(world.chain().current().config, duration) : 0s));
-  const std::set<ServerId> outside = world.disk_faults().tolerable(
-      exemptions::has_room_for_lasting_fault(options.byzantine) ? plan.outside
-                                                                : std::set<ServerId>());
+  Duration bound{0};
   std::optional<Duration> longest_wait;
-  if (!stopped()) {
+  run_within(budget_of(config, options), world, [&] {
+    const Duration duration = end_of_faults(plan, options.duration);
+    if (!run_under_faults(world, options, duration)) return;
+    const bool changes = exemptions::may_wait_for_change(options.reconfigure, may_readmit(world));
+    bound = options.bound.value_or(
+        progress_bound(config, duration) +
+        (changes ? progress_bound(world.chain().current().config, duration) : 0s));
+    const std::set<ServerId> outside = world.disk_faults().tolerable(
+        exemptions::has_room_for_lasting_fault(options.byzantine) ? plan.outside
+                                                                  : std::set<ServerId>());
     const Duration fetch = exemptions::time_to_fetch(config, state_bytes(world, drawn));
-    const Demand demand{options.load, bound, fairness_allowance(config) + fetch,
-                        largest_update(drawn)};
+    const Demand demand{final_load(options.profile, options.load), bound,
+                        fairness_allowance(config) + fetch, largest_update(drawn),
+                        [&] { bulk_writers.limit_volume(); }};
+    world.begin_phase("progress");
     longest_wait = demand_progress(world, outside, demand);
-  }
-  // What goes wrong is among the violations.
-  if (longest_wait && !stopped()) {
-    world.heal();
-    demand_rest(world, drawn, bound, options.settle.value_or(bound));
-  }
-  if (longest_wait && drawn.first_site_loss) {
-    demand_rebuilt_first_site(world, *drawn.first_site_loss, bound);
-  }
+    if (longest_wait) demand_rest(world, drawn, bound, options.settle.value_or(bound));
+  });
   Report report = report_of(world);
   report.longest_wait = longest_wait.value_or(Duration(0));
   report.bound = bound;
@@ -255,6 +277,10 @@ void print(const Report& report, std::ostream& out) {
   for (const std::string& line : report.mechanisms) out << "  drawn: " << line << '\n';
   for (const std::string& line : report.byzantine) out << "  " << line << '\n';
   for (const Episode& episode : report.plan.episodes) out << to_string(episode) << '\n';
+  for (const Phase& phase : report.phases) {
+    out << fmt::format("phase '{}' from {:.1f} s{}\n", phase.name, to_ms(phase.begun) / 1e3,
+                       phase.has_missed_premise ? " has missed its premise" : "");
+  }
   out << fmt::format("{} updates in {} batches, {} requests given up\n", report.updates,
                      report.sequences, report.failed);
   if (report.epochs > 0) out << report.epochs << " changes of the configuration\n";

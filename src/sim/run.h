@@ -7,6 +7,7 @@
 #include <iosfwd>
 #include <optional>
 
+#include "sim/profile.h"
 #include "sim/world.h"
 
 namespace steward::sim {
@@ -26,6 +27,11 @@ struct RunOptions {
   bool stop_at_violation = false;  // within 50 ms of virtual time
   // Asked every 50 ms of virtual time under faults, for checks of the caller's own.
   std::function<void(World&)> probe;
+  Profile profile = Profile::kAny;
+  // The run makes these draws of swarm.cc wherever a seed could have made them.
+  std::vector<std::string> forced_draws;
+  std::optional<std::uint64_t> max_events;  // These two replace the defaults of budget.h.
+  std::optional<std::uint64_t> max_bytes;
 };
 
 struct Latency {
@@ -64,6 +70,8 @@ struct Report {
   std::uint64_t damaged_refused = 0;  // by the verifier, which TLS does not leave alone
   std::uint64_t messages = 0;
   std::uint64_t events = 0;
+  std::uint64_t received_bytes = 0;
+  std::vector<Phase> phases;
   std::size_t max_backlog = 0;  // jobs and writes waiting at one server
   std::uint64_t max_queued_events = 0;
   std::size_t max_link_backlog_bytes = 0;

@@ -27,6 +27,7 @@ constexpr char kViolation = 'V';
 constexpr char kTold = 'T';
 constexpr char kProbe = 'P';
 constexpr char kFeature = 'F';
+constexpr char kMissedPremise = 'M';
 constexpr char kDone = 'D';
 
 constexpr std::string_view kViolationTold = "VIOLATION ";  // as World tells it
@@ -72,6 +73,9 @@ void say(int to, char what, std::string_view text) {
   }
   for (const std::string& name : features_of(config, options, *report, probes)) {
     say(to, kFeature, name);
+  }
+  for (const Phase& phase : report->phases) {
+    if (phase.has_missed_premise) say(to, kMissedPremise, phase.name);
   }
   say(to, kDone,
       fmt::format("{} {} {}", report->updates, report->simulated.count(),
@@ -139,6 +143,7 @@ class Run {
     if (line[1] == kViolation) outcome_.violations.push_back(text);
     if (line[1] == kProbe) outcome_.probes.push_back(text);
     if (line[1] == kFeature) outcome_.features.push_back(text);
+    if (line[1] == kMissedPremise) outcome_.missed_premises.push_back(text);
     if (line[1] == kTold) {
       told_.push_back(text);
       if (told_.size() > kMaxTold) told_.pop_front();
@@ -185,6 +190,9 @@ class Runner {
     for (const auto& [cluster, longest] : longest_) {
       out_ << fmt::format("longest wait with enough servers well: {:.1f} s, seed {} of {}\n",
                           to_ms(longest.first) / 1e3, longest.second, cluster);
+    }
+    for (const auto& [phase, runs] : missed_premises_) {
+      out_ << fmt::format("premise missed in {:4} runs: {}\n", runs, phase);
     }
     if (sweep_.print_probes) print_probes();
     if (sweep_.print_pairs) pairs_.print(out_);
@@ -236,6 +244,7 @@ class Runner {
       updates_ += outcome.updates;
       simulated_ += outcome.simulated;
       for (const std::string& name : outcome.probes) ++runs_by_probe_[name];
+      for (const std::string& phase : outcome.missed_premises) ++missed_premises_[phase];
       pairs_.add_run(outcome.features);
       auto& longest = longest_[composition(reported_).arguments];
       longest = std::max(longest, std::pair(outcome.longest_wait, seed(reported_)));
@@ -259,6 +268,7 @@ class Runner {
   std::uint64_t updates_ = 0;
   Duration simulated_{0};
   ProbeCounts runs_by_probe_;
+  std::map<std::string, std::uint64_t> missed_premises_;
   FeaturePairs pairs_;
   std::map<std::string, std::pair<Duration, std::uint64_t>> longest_;  // wait, and its seed
 };

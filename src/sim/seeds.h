@@ -14,10 +14,11 @@ struct Outcome {
   std::vector<std::string> violations;
   std::uint64_t updates = 0;
   Duration simulated{0};
-  Duration longest_wait{0};           // see Report
-  std::vector<std::string> probes;    // that it has reached (common/probe.h)
-  std::vector<std::string> features;  // that it has had (feature_pairs.h)
-  std::vector<std::string> told;      // WorldOptions::tell, the last of it
+  Duration longest_wait{0};                  // see Report
+  std::vector<std::string> probes;           // that it has reached (common/probe.h)
+  std::vector<std::string> features;         // that it has had (feature_pairs.h)
+  std::vector<std::string> missed_premises;  // These are the names of phases.
+  std::vector<std::string> told;             // WorldOptions::tell, the last of it
 
   bool passed() const { return violations.empty(); }
   std::string kind() const;  // of the first violation

@@ -7,6 +7,7 @@
 #include "crypto/sha256.h"
 #include "sim/drawn_limits.h"
 #include "sim/exemptions.h"
+#include "sim/faults/fault_family.h"
 #include "sim/workloads/bulk_writers.h"
 
 namespace steward::sim {
@@ -28,6 +29,7 @@ class MechanismDraw {
     draw_wide_limits();
     run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
     run_.world.throttles = true;
+    if (options_.profile == Profile::kDense) return draw_family();
     if (run_.config.wide == WideProtocol::kPbft && chosen("cross-site answers", 3)) {
       run_.config.cross_site_answers = true;
     }
@@ -56,7 +58,7 @@ class MechanismDraw {
       run_.world.bad_clients = 1;
       run_.world.bad_client_pause = random_.between(100ms, 400ms);
     }
-    if (chosen("a bad client writes large values", 8)) draw_heavy_client();
+    if (chosen_large("a bad client writes large values", 8)) draw_heavy_client();
     draw_raise();
     if (options_.faults.storms && options_.faults.lost_disks) draw_recovery();
     draw_sessions();
@@ -84,11 +86,20 @@ class MechanismDraw {
   // True in one run out of so many. Further numbers for this mechanism come from `random_`.
   bool chosen(const std::string& mechanism, std::uint64_t one_in) {
     random_ = Random(options_.world.seed ^ read_u64(crypto::sha256(mechanism).view(), 0));
-    if (random_.below(one_in) != 0) return false;
+    const bool is_forced = std::ranges::count(options_.forced_draws, mechanism) > 0;
+    if (random_.below(one_in) != 0 && !is_forced) return false;
     run_.mechanisms.push_back(mechanism);
     return true;
   }
 
+  // Small runs never draw large amounts of data, and bulk runs do so three times as often.
+  bool chosen_large(const std::string& mechanism, std::uint64_t one_in) {
+    if (is_small()) return false;
+    const bool is_bulk = options_.profile == Profile::kBulk;
+    return chosen(mechanism, is_bulk ? std::max<std::uint64_t>(2, (one_in + 1) / 3) : one_in);
+  }
+
+  bool is_small() const { return options_.profile == Profile::kSmall; }
   std::uint32_t power_of_two(std::uint64_t exponents) { return 1U << random_.below(exponents); }
   bool has_executors() const {
     return std::ranges::any_of(run_.config.sites, &SiteConfig::has_executors);
@@ -114,6 +125,13 @@ class MechanismDraw {
       return std::holds_alternative<LoseSite>(one.fault) ||
              std::holds_alternative<DeclareGone>(one.fault);
     });
+  }
+
+  void draw_family() {
+    FaultFamily family = draw_fault_family(run_.config, options_.faults, options_.forced_draws,
+                                           Random(options_.world.seed ^ 0xde75eULL));
+    run_.mechanisms.push_back(std::move(family.name));
+    run_.family = family.kinds;
   }
 
   void draw_wide_limits() {
@@ -319,7 +337,7 @@ class MechanismDraw {
     if (!older) return;
     const bool is_too_old = has_executors() && !older->has(Feature::kSessionOwners);
     run_.world.rules = (is_too_old ? Rules::first_with(Feature::kSessionOwners) : *older).number();
-    run_.mechanisms.back() = "the rules are raised from " + std::to_string(run_.world.rules);
+    run_.mechanisms.push_back("the first version is " + std::to_string(run_.world.rules));
     const Duration at = some_moment();
     run_.episodes.push_back({at, at, false, RaiseRules{some_site()}});
   }
@@ -366,7 +384,7 @@ class MechanismDraw {
     const auto one_in =
         static_cast<std::uint64_t>(kLargeStateOdds * (1 + weight_of_update(config)));
     if (config.site_faults == 0 || !options_.faults.storms ||
-        !chosen("a site returns to a large state", one_in)) {
+        !chosen_large("a site returns to a large state", one_in)) {
       return;
     }
     run_.bulk_pause = random_.between(Duration(0), 500ms);
@@ -395,7 +413,7 @@ class MechanismDraw {
     if (config.sites.size() == 1 || run_.bulk_pause || !chosen("fast links", 6)) return;
     config.topology.wide.rate_bits_per_s = std::uint64_t{250'000'000} * power_of_two(4);
     config.ordering.link_queue_bytes = OrderingConfig().link_queue_bytes;
-    if (!chosen("a burst fills the window", 3)) return;
+    if (!chosen_large("a burst fills the window", 3)) return;
     config.ordering.max_batch_bytes = OrderingConfig().max_batch_bytes;
     run_.burst = some_moment();
     run_.world.workload.other_requests = BulkWriters::kBurstUpdates;
@@ -443,7 +461,7 @@ class MechanismDraw {
     }
     const bool has_sessions = run_.world.table.sessions == state::ClientTable::Limits().sessions;
     if (!exemptions::knows_roles(options_.reconfigure) || !has_sessions) return;
-    if (!chosen("pace is demanded at the end", 3)) return;
+    if (!chosen("pace is demanded at the end", is_small() ? 12 : 3)) return;
     run_.pace = random_;
     // With a longer time, the leader's debt nearly always replaces it first.
     TimeoutConfig& timeouts = run_.config.timeouts;
@@ -465,7 +483,8 @@ class MechanismDraw {
 
   void draw_values() {
     Workload& workload = run_.world.workload;
-    if (chosen("large values", 8)) {
+    if (is_small() && chosen("medium values", 8)) workload.payload_bytes = 512 * power_of_two(3);
+    if (chosen_large("large values", 8)) {
       workload.payload_bytes = (4 << 10) * power_of_two(6);
       workload.think = std::max<Duration>(workload.think, 100ms);
     }

@@ -34,6 +34,7 @@ struct DrawnRun {
   std::optional<Duration> burst = {};       // Those writers fill the window once, at this time.
   std::optional<ServerId> misses_installation = {};  // once the cluster has come to rest
   std::vector<ServerId> wiped_in_last_epoch = {};    // likewise
+  std::optional<FaultKinds> family = {};             // A dense run has only these faults.
 };
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);

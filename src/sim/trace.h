@@ -18,6 +18,7 @@ class Trace {
   void add(Event event) { add(static_cast<std::uint64_t>(event)); }
   void add(BytesView bytes) {
     add(bytes.size());
+    bytes_ += bytes.size();
     std::size_t at = 0;
     for (; at + 8 <= bytes.size(); at += 8) add(read_u64(bytes, at));
     std::uint64_t rest = 0;
@@ -26,9 +27,11 @@ class Trace {
   }
 
   std::uint64_t hash() const { return hash_; }
+  std::uint64_t bytes() const { return bytes_; }  // It counts the messages that were added.
 
  private:
   std::uint64_t hash_ = 0x5bd1e9955bd1e995ULL;
+  std::uint64_t bytes_ = 0;
 };
 
 }  // namespace steward::sim

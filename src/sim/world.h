@@ -23,6 +23,14 @@
 
 namespace steward::sim {
 
+// A phase has a premise if it must bring a situation about before it can demand anything of it.
+struct Phase {
+  std::string name;
+  Duration begun{0};
+  std::uint64_t events_before = 0;
+  bool has_missed_premise = false;
+};
+
 class World {
  public:
   // All servers start at virtual time 0. Clients send nothing before start_clients().
@@ -35,6 +43,14 @@ class World {
   void tell(const std::string& what) const {
     if (tell_) tell_(events_.now(), what);
   }
+
+  void before_each_event(std::function<void()> guard) { events_.before_each(std::move(guard)); }
+
+  void begin_phase(std::string name) {
+    phases_.push_back({std::move(name), now(), events_.executed()});
+  }
+  void miss_premise() { phases_.back().has_missed_premise = true; }
+  const std::vector<Phase>& phases() const { return phases_; }  // The last is the current one.
 
   void start_clients() { client_pool_.start(); }
   void stop_clients();  // It also stops the reconfigurer. Requests that are under way go on.
@@ -78,6 +94,7 @@ class World {
   const Checker& checker() const { return checker_; }
   const EventQueue& events() const { return events_; }
   std::uint64_t trace_hash() const { return trace_.hash(); }
+  std::uint64_t received_bytes() const { return trace_.bytes(); }
 
  private:
   World(const ClusterConfig& config, const WorldOptions& options, ClusterKeys keys);
@@ -105,6 +122,7 @@ class World {
   FaultInjector faults_;
   EpochDriver epoch_driver_;
   std::unique_ptr<Reconfigurer> reconfigurer_;
+  std::vector<Phase> phases_ = {Phase{.name = "faults"}};
 };
 
 }  // namespace steward::sim

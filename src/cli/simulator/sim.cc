@@ -15,6 +15,7 @@
 #include "sim/feature_pairs.h"
 #include "sim/seeds.h"
 #include "sim/shorten.h"
+#include "sim/swarm.h"
 #include "steward/cluster_config.h"
 
 namespace steward::cli {
@@ -26,6 +27,10 @@ struct Flags {
   std::optional<std::uint64_t> seed;
   std::string seeds;
   std::string crypto = "ideal";
+  std::string profile;
+  std::vector<std::string> draws;
+  std::optional<std::uint64_t> max_events;
+  std::optional<std::uint64_t> max_bytes;
   double duration_s = 20;
   std::uint32_t users = 4;
   std::uint32_t bad_clients = 0;
@@ -40,6 +45,7 @@ struct Flags {
 };
 
 constexpr std::size_t kStoryLines = 40;
+constexpr std::uint64_t kSeedsToFindDraw = 1000;
 
 nlohmann::json to_json(const sim::Latency& latency) {
   return {{"count", latency.count},
@@ -49,13 +55,32 @@ nlohmann::json to_json(const sim::Latency& latency) {
           {"max_us", latency.max.count()}};
 }
 
-void print_json(const sim::Report& report) {
-  nlohmann::json out = {
-      {"seed", report.seed},         {"trace", fmt::format("{:016x}", report.trace_hash)},
-      {"passed", report.passed()},   {"violations", report.violations},
-      {"updates", report.updates},   {"sequences", report.sequences},
-      {"epochs", report.epochs},     {"failed_requests", report.failed},
-      {"messages", report.messages}, {"simulated_us", report.simulated.count()}};
+void print_json(const sim::Report& report, const ProbeCounts& probes,
+                const std::vector<std::string>& features) {
+  nlohmann::json out = {{"seed", report.seed},
+                        {"trace", fmt::format("{:016x}", report.trace_hash)},
+                        {"passed", report.passed()},
+                        {"violations", report.violations},
+                        {"updates", report.updates},
+                        {"sequences", report.sequences},
+                        {"epochs", report.epochs},
+                        {"failed_requests", report.failed},
+                        {"messages", report.messages},
+                        {"simulated_us", report.simulated.count()},
+                        {"events", report.events},
+                        {"received_bytes", report.received_bytes},
+                        {"draws", report.mechanisms},
+                        {"features", features},
+                        {"probes", nlohmann::json::array()}};
+  for (const auto& [name, count] : probes) {
+    if (count > 0) out["probes"].push_back(name);
+  }
+  for (const sim::Phase& phase : report.phases) {
+    out["phases"].push_back({{"name", phase.name},
+                             {"begun_us", phase.begun.count()},
+                             {"events_before", phase.events_before},
+                             {"missed_premise", phase.has_missed_premise}});
+  }
   for (const sim::Latency& site : report.update_latency) {
     out["update_latency"].push_back(to_json(site));
   }
@@ -91,6 +116,10 @@ sim::RunOptions run_options(const Flags& flags) {
   if (flags.calm) options.faults = sim::kNoFaults;
   options.byzantine = flags.byzantine;
   options.reconfigure = flags.reconfigure;
+  options.profile = sim::profile_named(flags.profile).value_or(sim::Profile::kAny);
+  options.forced_draws = flags.draws;
+  options.max_events = flags.max_events;
+  options.max_bytes = flags.max_bytes;
   return options;
 }
 
@@ -109,6 +138,37 @@ Result<std::vector<sim::Composition>> compositions(const Flags& flags) {
   return out;
 }
 
+// Returns the options that a replay needs besides the cluster and the seed.
+std::string replay_options(const Flags& flags) {
+  std::string line = fmt::format("--crypto {} --duration {} --users {}", flags.crypto,
+                                 flags.duration_s, flags.users);
+  if (flags.calm) line += " --calm";
+  if (flags.byzantine) line += " --byzantine";
+  if (flags.reconfigure) line += " --reconfigure";
+  if (flags.bad_clients > 0) line += fmt::format(" --bad-clients {}", flags.bad_clients);
+  if (!flags.profile.empty()) line += " --profile " + flags.profile;
+  for (const std::string& draw : flags.draws) line += fmt::format(" --draw \"{}\"", draw);
+  if (flags.max_events) line += fmt::format(" --max-events {}", *flags.max_events);
+  if (flags.max_bytes) line += fmt::format(" --max-bytes {}", *flags.max_bytes);
+  return line;
+}
+
+// A draw may depend on others, so a name is wrong only if none of many seeds makes it.
+Status check_draws(const Flags& flags, const ClusterConfig& config) {
+  sim::RunOptions options = run_options(flags);
+  std::vector<std::string> missing = flags.draws;
+  for (std::uint64_t seed = 1; seed <= kSeedsToFindDraw && !missing.empty(); ++seed) {
+    options.world.seed = seed;
+    const sim::DrawnRun drawn = sim::draw_run(config, options);
+    for (const std::string& name : drawn.mechanisms) std::erase(missing, name);
+  }
+  if (missing.empty()) return {};
+  return bad_input(
+      fmt::format("no seed draws '{}' with this cluster and these options; the report of a run "
+                  "lists its draws after 'drawn:'",
+                  missing.front()));
+}
+
 int run_range(const Flags& flags, std::vector<sim::Composition> compositions) {
   const auto range = parse_range(flags.seeds);
   if (!range) return process::report(bad_input("--seeds takes a range like 1..200"));
@@ -121,12 +181,8 @@ int run_range(const Flags& flags, std::vector<sim::Composition> compositions) {
   sweep.print_probes = flags.probes;
   sweep.print_pairs = flags.pairs;
   sweep.replay = [&flags](const sim::Composition& composition, std::uint64_t seed) {
-    const std::string bad =
-        flags.bad_clients > 0 ? fmt::format(" --bad-clients {}", flags.bad_clients) : "";
-    return fmt::format("steward sim {} --seed {} --crypto {} --duration {} --users {}{}{}{}{}",
-                       composition.arguments, seed, flags.crypto, flags.duration_s, flags.users,
-                       flags.calm ? " --calm" : "", flags.byzantine ? " --byzantine" : "",
-                       flags.reconfigure ? " --reconfigure" : "", bad);
+    return fmt::format("steward sim {} --seed {} {}", composition.arguments, seed,
+                       replay_options(flags));
   };
   return sim::run_seeds(sweep, std::cout) ? process::kExitOk : process::kExitError;
 }
@@ -164,6 +220,10 @@ int run_shortest(const ClusterConfig& config, const sim::RunOptions& options) {
 int run(const Flags& flags) {
   auto chosen = compositions(flags);
   if (!chosen) return process::report(chosen.error());
+  for (const sim::Composition& one : *chosen) {
+    if (const Status draws = check_draws(flags, one.config); !draws)
+      return process::report(draws.error());
+  }
   if (!flags.seeds.empty()) return run_range(flags, std::move(*chosen));
   if (chosen->size() > 1)
     return process::report(bad_input("one cluster for one seed; or give --seeds"));
@@ -175,18 +235,35 @@ int run(const Flags& flags) {
   const auto result = sim::run(config, options);
   if (!result) return process::report(result.error());
   const std::chrono::duration<double> taken = std::chrono::steady_clock::now() - begun;
+  const ProbeCounts probes = take_probe_counts();
+  const std::vector<std::string> features = sim::features_of(config, options, *result, probes);
   if (flags.json) {
-    print_json(*result);
+    print_json(*result, probes, features);
   } else {
     sim::print(*result, std::cout);
-    for (const std::string& name :
-         sim::features_of(config, options, *result, take_probe_counts())) {
-      fmt::print("feature: {}\n", name);
-    }
+    for (const std::string& name : features) fmt::print("feature: {}\n", name);
     fmt::print("{:.2f} s of real time: {:.0f} simulated seconds in one\n", taken.count(),
                to_ms(result->simulated) / 1e3 / taken.count());
   }
   return result->passed() ? process::kExitOk : process::kExitError;
+}
+
+void add_profile_options(process::Verb verb, Flags& flags, const process::Option& calm) {
+  verb.add_option("--profile", flags.profile,
+                  "Narrow what seeds draw: 'dense' has many faults of one family, 'small'\n"
+                  "has all faults and mechanisms under a light load, and 'bulk' favours\n"
+                  "large values, bursts and large states")
+      .one_of({"dense", "small", "bulk"})
+      .excludes(calm);
+  verb.add_option("--draw", flags.draws,
+                  "Make this draw in every run that can have it, such as 'a long outage'.\n"
+                  "A run's report names its draws. You can repeat this option")
+      .excludes(calm);
+  verb.add_option("--max-events", flags.max_events,
+                  "Fail a run that needs more events. The default grows with the cluster,\n"
+                  "the duration and the users");
+  verb.add_option("--max-bytes", flags.max_bytes,
+                  "Fail a run whose servers receive more bytes, with a similar default");
 }
 
 }  // namespace
@@ -238,7 +315,8 @@ void add_sim(process::Verb app, int& exit_code) {
                   "'real' for real cryptography, which is slow")
       .one_of({"ideal", "real"})
       .show_default();
-  verb.add_flag("--calm", flags->calm, "Inject no faults");
+  const process::Option calm = verb.add_flag("--calm", flags->calm, "Inject no faults");
+  add_profile_options(verb, *flags, calm);
   verb.add_flag("--reconfigure", flags->reconfigure,
                 "Also change the configuration again and again: servers, sites,\n"
                 "protocols, settings and clients");

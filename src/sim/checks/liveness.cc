@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "sim/checks/answer_bound.h"
 #include "sim/exemptions.h"
 
 namespace steward::sim {
@@ -17,7 +18,6 @@ constexpr std::uint64_t kMostBytesToCatchUp = 256 << 20;
 constexpr Sequence kMostLag = 32;             // batches
 constexpr Duration kSilentSource{1'000'000};  // server/state/transfer/state_fetch.h: twice 500 ms
 constexpr std::int64_t kPhasesOfRenewal = 4;  // Each waits for a server that is away.
-constexpr std::int64_t kClientBackOff = 8;    // client/client.cc: at most so many T0
 constexpr std::int64_t kLinkBackOff = 32;     // protocol/site/blink/virtual_links.h
 constexpr std::int64_t kCrossings = 3;        // of the wide area, for an update of a remote client
 
@@ -67,7 +67,7 @@ Duration steward_bound(const ClusterConfig& config, Duration outage) {
   const Duration t2 = (faults + 2) * t1 + t1 / 4;
   const Duration t3 = (faults + 3) * t2 + t1 / 4;
   const Duration client =
-      grown(timeouts.client_retry, kClientBackOff * timeouts.client_retry, outage);
+      grown(timeouts.client_retry, exemptions::longest_retry_period(config), outage);
   const Duration catch_up = timeouts.idle_status_interval + faults * kSilentSource;
   return client + 2 * timeouts.client_retry + (config.site_faults + 2) * t3 + (faults + 1) * t2 +
          catch_up + faults * timeouts.fair;
@@ -92,7 +92,7 @@ Duration progress_bound(const ClusterConfig& config, Duration outage) {
   const Duration catch_up = timeouts.idle_status_interval + faults * kSilentSource;
   const Duration site = views + catch_up + timeouts.view_change + faults * timeouts.fair;
   const Duration client =
-      grown(timeouts.client_retry, kClientBackOff * timeouts.client_retry, outage) +
+      grown(timeouts.client_retry, exemptions::longest_retry_period(config), outage) +
       recognition(config);
   if (config.sites.size() == 1) return client + site;
   const Duration crossing =
@@ -212,11 +212,14 @@ bool fair(World& world, const std::vector<SiteId>& sites, const Demand& demand) 
 void run_until_epoch(World& world, std::uint32_t epoch) {
   const Duration end = world.now() + kTimeForChanges;
   while (world.chain().current().number < epoch && world.now() < end) world.run_for(kStep);
+  if (world.chain().current().number < epoch) world.miss_premise();
 }
 
 void demand_share_recovery(World& world, ServerId server, Duration bound) {
   const bool is_integrated = world.chain().current().config.wide == WideProtocol::kSteward;
-  if (is_integrated && !world.checker().rules().has(Feature::kRenewalInGlobalOrder)) return;
+  if (is_integrated && !world.checker().rules().has(Feature::kRenewalInGlobalOrder)) {
+    return world.miss_premise();
+  }
   world.inject(Crash{server});
   world.machine(server).lose_share();
   world.inject(Restart{server});
@@ -224,10 +227,14 @@ void demand_share_recovery(World& world, ServerId server, Duration bound) {
 }
 
 bool demand_missed_shares(World& world, Duration bound) {
+  bool has_victim = false;
   for (const auto& [id, machine] : world.machines()) {
     const ServerId next{id.site, (id.server + 1) % world.config().sites[id.site].members()};
-    if (machine->is_corrupt() && !world.machine(next).is_corrupt()) world.inject(Crash{next});
+    if (!machine->is_corrupt() || world.machine(next).is_corrupt()) continue;
+    world.inject(Crash{next});
+    has_victim = true;
   }
+  if (!has_victim) world.miss_premise();
   const ClusterConfig& config = world.config();
   const Duration renewal = config.crypto.refresh_interval + kPhasesOfRenewal * config.timeouts.link;
   world.run_for(renewal);
@@ -274,6 +281,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   };
   std::vector<SiteId> never_excused = sites;
   std::vector<SiteId> behind = sites;
+  AnswerBound answers(world, exemptions::longest_retry_period(world.config()) + demand.allowance);
   Duration longest{0};
   bool stopped = false;
   while (true) {
@@ -281,7 +289,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
     std::vector<SiteId> keeping_up = sites;
     std::erase_if(keeping_up, is_excused);
     std::erase_if(never_excused, is_excused);
-    std::erase_if(behind, needs_no_load);
+    if (std::erase_if(behind, needs_no_load) > 0 && behind.empty()) demand.on_caught_up();
     const auto since = waiting_since(world, sites);
     // While one waits the others go on, or their waits would say nothing about its.
     const auto oldest = waiting_since(world, keeping_up);
@@ -299,7 +307,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
                       to_ms(*since) / 1e3, to_ms(demand.bound) / 1e3));
       return std::nullopt;
     }
-    if (!fair(world, never_excused, demand)) return std::nullopt;
+    if (!fair(world, never_excused, demand) || !answers.holds_for(sites)) return std::nullopt;
     if (stopped && !since) break;
     world.run_for(kStep);
   }

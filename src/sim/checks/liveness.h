@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <set>
 
@@ -20,10 +21,11 @@ Duration progress_bound(const ClusterConfig& config, Duration outage);
 Duration fairness_allowance(const ClusterConfig& config);
 
 struct Demand {
-  Duration load{0};              // clients ask for so long
-  Duration bound{0};             // see progress_bound
-  Duration allowance{0};         // see fairness_allowance
-  std::size_t update_bytes = 0;  // of the largest updates of the load
+  Duration load{0};                            // clients ask for so long
+  Duration bound{0};                           // see progress_bound
+  Duration allowance{0};                       // see fairness_allowance
+  std::size_t update_bytes = 0;                // of the largest updates of the load
+  std::function<void()> on_caught_up = [] {};  // It is called once no site needs the load any more.
 };
 
 // Heals all servers but those outside, lets clients ask for the load, and on until all that they
@@ -31,7 +33,8 @@ struct Demand {
 // the last answers. Returns how long one
 // has waited at most, since it asked or since the healing, whichever was later. Nullopt, and a
 // violation, as soon as a client of a site in the core has waited too long, or much longer than
-// most, or a site has not caught up within the bound.
+// most, or a site has not caught up within the bound. The shorter bound of answer_bound.h applies
+// too.
 std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& outside,
                                         const Demand& demand);
 
@@ -45,7 +48,7 @@ void demand_share_recovery(World& world, ServerId server, Duration bound);
 // violation, if they get no share or the cluster does not come to rest in time.
 bool demand_missed_shares(World& world, Duration bound);
 
-// Gives the operator a fixed time to reach this epoch.
+// Gives the operator a fixed time to reach this epoch. Otherwise the phase misses its premise.
 void run_until_epoch(World& world, std::uint32_t epoch);
 
 // Stops a server of a cluster at rest while the operator makes two random changes, and restarts it.

@@ -214,6 +214,7 @@ StrategyPtr too_slow(World& world, Tactic tactic) {
 }
 
 void slow_down_a_holder(World& world, Random& random) {
+  if (!all_correct_servers_vote(world)) return world.miss_premise();
   const ClusterConfig& config = world.config();
   const auto site = static_cast<SiteId>(random.below(config.sites.size()));
   const wire::StatusReply status = world.machine({site, 0}).server().status();
@@ -223,7 +224,7 @@ void slow_down_a_holder(World& world, Random& random) {
     return world.corruption().corrupt_site(status.leader_site(),
                                            too_slow(world, Tactic::kLeaderSite));
   }
-  if (config.sites[site].faults == 0 || has_faulty_server(world, site)) return;
+  if (config.sites[site].faults == 0 || has_faulty_server(world, site)) return world.miss_premise();
   const bool may_lie = config.sites[site].protocol == LocalProtocol::kPbft;
   const bool is_steward = config.wide == WideProtocol::kSteward;
   if (!is_steward && status.links_size() > 0 && random.below(2) == 0) {
@@ -265,11 +266,11 @@ Duration allowance_of_path(const ClusterConfig& config, bool has_byzantine_site)
 }
 
 void demand_pace(World& world, Random random) {
-  if (!world.checker().rules().has(Feature::kPace)) return;
+  if (!world.checker().rules().has(Feature::kPace)) return world.miss_premise();
   const auto streams = std::make_shared<UpdateStreams>(world);
   streams->start();
   if (!has_faulty_server(world)) demand_no_new_debt(world);
-  if (all_correct_servers_vote(world)) slow_down_a_holder(world, random);
+  slow_down_a_holder(world, random);
   const Duration allowance =
       allowance_of_path(world.config(), world.corruption().has_byzantine_site());
   streams->aim_at(allowance);

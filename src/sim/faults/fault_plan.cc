@@ -13,6 +13,7 @@ namespace {
 constexpr Duration kShortestOutage{200'000};
 constexpr Duration kLongestOutage{4'000'000};
 constexpr Duration kLongestCalm{10'000'000};
+constexpr Duration kLongestDenseCalm{400'000};
 constexpr Duration kLongestStorm{3'000'000};
 constexpr std::uint64_t kMostTraps = 3;     // of one ambush
 constexpr std::uint64_t kMostLetPass = 8;   // before it strikes
@@ -65,10 +66,15 @@ NetworkFaults draw_network(const FaultKinds& kinds, Random& random) {
 
 class Planner {
  public:
-  Planner(const ClusterConfig& config, const FaultKinds& kinds, Duration duration, Random random)
-      : config_(config), duration_(duration), random_(random) {
-    kinds_ = draw_subset(kinds, random_);
+  Planner(const ClusterConfig& config, const FaultKinds& kinds, Duration duration, Random random,
+          bool is_dense)
+      : config_(config),
+        duration_(duration),
+        is_dense_(is_dense),
+        random_(random),
+        kinds_(is_dense ? kinds : draw_subset(kinds, random_)) {
     longest_calm_ = kLongestCalm / static_cast<std::int64_t>(1ULL << random_.below(4));
+    if (is_dense) longest_calm_ = kLongestDenseCalm;
     for (SiteId site = 0; site < config.sites.size(); ++site) {
       for (ServerIndex i = 0; i < config.sites[site].members(); ++i) all_.push_back({site, i});
     }
@@ -87,18 +93,19 @@ class Planner {
     if (kinds_.cuts) leave_sites_out();
     // The last, so that with or without them a seed's other faults are the same.
     const Random for_rot = Random(random_).fork();
-    const bool chosen = toss(random_);
+    const bool chosen = toss(random_) || is_dense_;
     for (SiteId site = 0; site < config_.sites.size(); ++site) {
       if (chosen && kinds_.ambushes && config_.sites[site].faults > 0) add_ambushes(site);
     }
     random_ = for_rot;
-    if (toss(random_) && kinds_.rot) add_rot();
+    if ((toss(random_) || is_dense_) && kinds_.rot) add_rot();
     std::stable_sort(plan_.episodes.begin(), plan_.episodes.end(),
                      [](const Episode& a, const Episode& b) { return a.from < b.from; });
     return std::move(plan_);
   }
 
  private:
+  Duration shortened(Duration usual) const { return is_dense_ ? usual / 3 : usual; }
   NetworkFaults draw_network() { return sim::draw_network(kinds_, random_); }
 
   std::vector<ServerId> others(ServerId self) const {
@@ -176,7 +183,7 @@ class Planner {
   void add_outages(const std::function<Fault()>& draw) {
     Duration at = random_.between(Duration(0), std::min(longest_calm_, duration_));
     while (true) {
-      const Duration over = at + random_.between(kShortestOutage, kLongestOutage);
+      const Duration over = at + random_.between(kShortestOutage, shortened(kLongestOutage));
       if (over >= duration_) return;
       plan_.episodes.push_back({at, over, false, draw()});
       at = over + random_.between(kShortestOutage, longest_calm_);
@@ -247,7 +254,7 @@ class Planner {
   void add_storms() {
     for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
       const Duration at = random_.between(Duration(0), duration_);
-      const Duration over = at + random_.between(kShortestOutage, kLongestStorm);
+      const Duration over = at + random_.between(kShortestOutage, shortened(kLongestStorm));
       if (over < duration_) add_storm(at, over);
     }
   }
@@ -277,10 +284,10 @@ class Planner {
   }
 
   void add_ambushes(SiteId site) {
-    Duration at = random_.between(Duration(0), duration_ / 4);
+    Duration at = random_.between(Duration(0), shortened(duration_ / 4));
     while (true) {
       Ambush ambush = draw_ambush(site);
-      const Duration each = ambush.dark + random_.between(kShortestWait, kLongestWait);
+      const Duration each = ambush.dark + random_.between(kShortestWait, shortened(kLongestWait));
       const std::int64_t fit = (duration_ - at - Duration(1)) / each;
       if (fit < 1) return;
       if (std::ssize(ambush.traps) > fit) ambush.traps.resize(static_cast<std::size_t>(fit));
@@ -350,6 +357,7 @@ class Planner {
 
   const ClusterConfig& config_;
   const Duration duration_;
+  const bool is_dense_;
   Random random_;
   FaultKinds kinds_;
   Duration longest_calm_{0};  // between two outages of one series
@@ -513,7 +521,12 @@ std::optional<Fault> ended(const Fault& fault) { return std::visit(End{}, fault)
 
 FaultPlan make_fault_plan(const ClusterConfig& config, const FaultKinds& kinds, Duration duration,
                           Random random) {
-  return Planner(config, kinds, duration, random).make();
+  return Planner(config, kinds, duration, random, false).make();
+}
+
+FaultPlan make_dense_fault_plan(const ClusterConfig& config, const FaultKinds& kinds,
+                                Duration duration, Random random) {
+  return Planner(config, kinds, duration, random, true).make();
 }
 
 std::string to_string(Deed deed) {

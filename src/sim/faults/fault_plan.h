@@ -214,6 +214,9 @@ inline constexpr FaultKinds kNoFaults{false, false, false, false, false, false,
 // servers of a site suffer of outages at once, and at most F sites are cut.
 FaultPlan make_fault_plan(const ClusterConfig& config, const FaultKinds& kinds, Duration duration,
                           Random random);
+// This plan has all of `kinds` rather than a random subset, and its faults are shorter and closer.
+FaultPlan make_dense_fault_plan(const ClusterConfig& config, const FaultKinds& kinds,
+                                Duration duration, Random random);
 
 // As people read it in a trace.
 std::string to_string(Deed deed);

@@ -90,6 +90,8 @@ bool demand_repair_after_change(World& world, Random random, Duration bound) {
   }
   if (is_damaged && world.chain().current().number > epoch) {
     probe<"initial state is damaged on all its holders">();
+  } else {
+    world.miss_premise();
   }
   if (random.below(4) != 0) submit_for_each_victim(world, "GET", {});
   return world.settle(bound);

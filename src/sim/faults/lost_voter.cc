@@ -11,6 +11,8 @@ namespace steward::sim {
 namespace {
 
 constexpr Duration kBeforeVoteLeaves{50};
+// The first crash may leave no quorum, so that the other voters never reach the checkpoint.
+constexpr Duration kLongestWaitForOtherVoters = 5s;
 constexpr Duration kAroundRestart = 2s;
 constexpr Duration kUntilUsersRest = 5s;
 constexpr Duration kLoadAfterReturn = 2s;
@@ -53,9 +55,9 @@ bool crash_at_checkpoint(World& world, Peers voters, Sequence checkpoint, Durati
     for (const ServerId id : voter) world.inject(Crash{id});
     return true;
   };
-  for (const Duration end = world.now() + bound; !voters.empty() && world.now() < end;) {
+  for (Duration end = world.now() + bound; !voters.empty() && world.now() < end;) {
     world.run_for(kBeforeVoteLeaves);
-    std::erase_if(voters, strike);
+    if (std::erase_if(voters, strike) > 0) end = world.now() + kLongestWaitForOtherVoters;
   }
   return voters.empty();
 }
@@ -125,6 +127,7 @@ bool demand_stable_checkpoint(World& world, const LostVoter& roles, Duration bou
   if (down) {
     probe<"peer is lost just before its checkpoint vote">();
   } else {
+    world.miss_premise();
     down.emplace(roles.lagging.begin(), roles.lagging.end());
     down->insert(roles.absent.begin(), roles.absent.end());
   }

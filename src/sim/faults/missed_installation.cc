@@ -30,6 +30,7 @@ void run_until_counted(World& world, ServerId server, std::string_view name) {
   const std::uint64_t before = count();
   const Duration end = world.now() + kLongestWaitForCounter;
   while (count() <= before && world.now() < end) world.run_for(kBetweenLooksAtCounter);
+  if (count() <= before) world.miss_premise();
 }
 
 // This replaces the filter of the ambushes, which have all been lifted by now.

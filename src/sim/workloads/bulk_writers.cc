@@ -10,6 +10,7 @@ namespace steward::sim {
 namespace {
 
 constexpr int kWritersOfSite = 3;
+constexpr std::uint64_t kLastBulkKeys = 2 << 10;
 constexpr Duration kWaitForUsers = 500ms;
 
 }  // namespace
@@ -21,11 +22,15 @@ void BulkWriters::start(Duration pause) {
   }
 }
 
+void BulkWriters::limit_volume() {
+  if (!limit_) limit_ = written_ + kLastBulkKeys;
+}
+
 // The writers end with the first load, so that later phases have only their own.
 void BulkWriters::write(SiteId site) {
   const auto again = [this, site] { write(site); };
   if (world_.client_pool().is_restoring()) return world_.after(kWaitForUsers, again);
-  if (!world_.clients(site).are_asking()) return;
+  if (!world_.clients(site).are_asking() || (limit_ && written_ >= *limit_)) return;
   Bytes payload = next_payload(kUpdateBytes / kValueBytes, kValueBytes, kKeys);
   world_.clients(site).submit(std::move(payload), [this, again](const Result<Bytes>& result) {
     world_.after(result ? pause_ : kWaitForUsers, again);

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "sim/world.h"
 
@@ -25,6 +26,8 @@ class BulkWriters {
   void start(Duration pause);
   // Submits the burst at once. Workload::other_requests must leave room for it.
   void burst_after(Duration time);
+  // From the first call on, the writers send only a fixed number of further updates.
+  void limit_volume();
 
  private:
   void write(SiteId site);
@@ -32,7 +35,8 @@ class BulkWriters {
 
   World& world_;
   Duration pause_{0};
-  std::uint64_t written_ = 0;  // keys
+  std::uint64_t written_ = 0;           // keys
+  std::optional<std::uint64_t> limit_;  // `written_` ends here.
 };
 
 }  // namespace steward::sim

@@ -58,11 +58,10 @@ void rebuild_first_site(World& world, bool key_folders_have_chain) {
 
 void demand_rebuilt_first_site(World& world, const FirstSiteLoss& loss, Duration bound) {
   const auto has_lied = [&world](ServerId id) { return world.checker().distrusts(id); };
-  if (!world.checker().violations().empty() ||
-      !exemptions::may_rebuild_first_site(
+  if (!exemptions::may_rebuild_first_site(
           std::ranges::any_of(world.cluster().servers_of(0), has_lied)) ||
       !world.checker().rules().has(Feature::kReconfiguration)) {
-    return;
+    return world.miss_premise();
   }
   Reconfigurer& changes = world.reconfigurer();
   changes.draw_changes(false);
@@ -72,7 +71,8 @@ void demand_rebuilt_first_site(World& world, const FirstSiteLoss& loss, Duration
     return world.checker().violation("progress: the growth to three sites does not end");
   }
   // The operator withdraws a change for which a member is not ready in time.
-  if (!world.settle(bound) || world.chain().current().config.site_faults == 0) return;
+  if (!world.settle(bound)) return;
+  if (world.chain().current().config.site_faults == 0) return world.miss_premise();
   bound += progress_bound(world.chain().current().config, loss.cut_off);
   const Sequence before = world.checker().agreed();
   SiteClients& clients = world.clients(0);

@@ -1,5 +1,7 @@
 #include "sim/workloads/site_clients.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -217,6 +219,27 @@ std::optional<Duration> SiteClients::waiting_since() const {
   return since;
 }
 
+std::optional<SiteClients::WaitingRequest> SiteClients::oldest_request() const {
+  std::optional<WaitingRequest> oldest;
+  const auto consider = [&](Duration since, bool is_update, const Bytes& payload,
+                            const std::string& sender) {
+    if (oldest && oldest->since <= since) return;
+    const std::string what =
+        payload.empty() ? "an operator's command"
+                        : fmt::format("{} of {} bytes by {}", is_update ? "an update" : "a read",
+                                      payload.size(), sender);
+    oldest = WaitingRequest{since, fmt::format("{} in site {}", what, site_)};
+  };
+  for (std::size_t i = 0; i < users_.size(); ++i) {
+    const User& user = users_[i];
+    if (user.waiting) consider(user.asked, !user.reading, user.payload, fmt::format("user {}", i));
+  }
+  for (const auto& [token, one] : asked_) {
+    if (one.since) consider(*one.since, one.update, one.payload, "another workload");
+  }
+  return oldest;
+}
+
 void SiteClients::watch_waits(Duration allowance) {
   watched_since_ = env_.events.now();
   allowance_ = allowance;
@@ -233,9 +256,9 @@ std::vector<Duration> SiteClients::longest_waits() const {
 
 Duration SiteClients::waited(const User& user) const {
   const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
-  const bool is_excused =
-      exemptions::is_own_pause(user.asked < watched_since_, wait - allowance_, user.extra_delay);
-  return is_excused ? std::min(wait, allowance_) : wait;
+  const Duration pause =
+      exemptions::own_pause(env_.config, user.asked < watched_since_, user.extra_delay);
+  return wait <= allowance_ + pause ? std::min(wait, allowance_) : wait;
 }
 
 void SiteClients::ask(std::size_t index) {
@@ -334,7 +357,7 @@ void SiteClients::submit(Bytes payload, Done done, bool packed) {
 
 void SiteClients::order(Bytes payload, Completed completed, bool packed) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, true, std::move(completed)};
+  asked_[token] = {payload, true, std::move(completed), env_.events.now()};
   client::Output output;
   clients_.front().submit(std::move(payload), token, workload_.deadline, output, packed);
   perform(clients_.front(), std::move(output));
@@ -346,7 +369,7 @@ void SiteClients::query(Bytes payload, Done done) {
 
 void SiteClients::read(Bytes payload, Sequence min_sequence, Completed completed) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, false, std::move(completed)};
+  asked_[token] = {payload, false, std::move(completed), env_.events.now()};
   client::Output output;
   clients_.front().query(std::move(payload), min_sequence, token, workload_.deadline, output);
   perform(clients_.front(), std::move(output));
@@ -362,7 +385,7 @@ void SiteClients::await_signal(wire::SignalWait wait, Completed completed) {
 
 void SiteClients::raise_rules(Rules rules, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, with_result(std::move(done))};
+  asked_[token] = {{}, false, with_result(std::move(done)), env_.events.now()};
   client::Output output;
   clients_.front().raise_rules(rules.number(), watch_.chain().current().id(), token,
                                workload_.deadline, output);
@@ -371,7 +394,7 @@ void SiteClients::raise_rules(Rules rules, Done done) {
 
 void SiteClients::restore(Bytes step, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, with_result(std::move(done))};
+  asked_[token] = {{}, false, with_result(std::move(done)), env_.events.now()};
   client::Output output;
   clients_.front().restore(std::move(step), token, workload_.deadline, output);
   perform(clients_.front(), std::move(output));
@@ -379,7 +402,7 @@ void SiteClients::restore(Bytes step, Done done) {
 
 void SiteClients::reconfigure(Bytes step, Completed completed) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, std::move(completed)};
+  asked_[token] = {{}, false, std::move(completed), env_.events.now()};
   client::Output output;
   clients_.front().reconfigure(std::move(step), token, workload_.deadline, output);
   perform(clients_.front(), std::move(output));

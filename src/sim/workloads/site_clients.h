@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "client/client.h"
@@ -85,6 +86,12 @@ class SiteClients {
   void read(Bytes payload, Sequence min_sequence, Completed completed);
   void await_signal(wire::SignalWait wait, Completed completed);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
+  struct WaitingRequest {
+    Duration since{0};
+    std::string description;
+  };
+  // It includes the requests of operators and other workloads, but no wait for a signal.
+  std::optional<WaitingRequest> oldest_request() const;
   // The longest wait of each user since watch_waits. A wait counts for at most `allowance` if the
   // client's own pauses explain the rest: it had asked before, or it had an extra delay.
   void watch_waits(Duration allowance);
@@ -168,6 +175,7 @@ class SiteClients {
     Bytes payload;
     bool update = false;
     Completed completed;
+    std::optional<Duration> since = {};  // A wait for a signal has none, because it need not end.
   };
   std::map<client::Token, Asked> asked_;  // by operators; tokens beyond those of users
   Duration watched_since_{0};

@@ -1,0 +1,70 @@
+#include "sim/budget.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <exception>
+#include <optional>
+#include <string>
+
+namespace steward::sim {
+namespace {
+
+// These budgets are for a run of at most the following size.
+constexpr Budget kLightBudget{.events = 8'000'000, .bytes = std::uint64_t{2} << 30};
+constexpr Budget kHeavyBudget{.events = 30'000'000, .bytes = std::uint64_t{6} << 30};
+constexpr std::uint64_t kBudgetedMembers = 16;
+constexpr std::uint64_t kBudgetedClients = 5;
+constexpr Duration kBudgetedDuration = 10s;
+
+// A phase may be in any of its loops when the budget runs out, and an exception ends them all.
+class BudgetExhausted : public std::exception {};
+
+std::uint64_t units_needed(std::uint64_t amount, std::uint64_t unit) {
+  return std::max<std::uint64_t>(1, (amount + unit - 1) / unit);
+}
+
+std::string describe_oldest_request(const World& world) {
+  std::optional<SiteClients::WaitingRequest> oldest;
+  for (const auto& clients : world.client_pool().all_clients()) {
+    const auto request = clients->oldest_request();
+    if (!request || clients->is_deceived()) continue;
+    if (!oldest || request->since < oldest->since) oldest = request;
+  }
+  if (!oldest) return "no request is waiting";
+  return fmt::format("the oldest waiting request is {}, sent at {:.1f} s", oldest->description,
+                     to_ms(oldest->since) / 1e3);
+}
+
+}  // namespace
+
+Budget budget_of(const ClusterConfig& config, const RunOptions& options) {
+  std::uint64_t members = 0;
+  for (const SiteConfig& site : config.sites) members += site.members();
+  const std::uint64_t scale =
+      units_needed(members, kBudgetedMembers) *
+      units_needed(options.world.workload.users + options.world.bad_clients, kBudgetedClients) *
+      units_needed(static_cast<std::uint64_t>(options.duration.count()), kBudgetedDuration.count());
+  const Budget& unit = is_light(options.profile) ? kLightBudget : kHeavyBudget;
+  return {.events = options.max_events.value_or(scale * unit.events),
+          .bytes = options.max_bytes.value_or(scale * unit.bytes)};
+}
+
+void run_within(const Budget& budget, World& world, const std::function<void()>& phases) {
+  const auto lacks_events = [&] { return world.events().executed() >= budget.events; };
+  world.before_each_event([&] {
+    if (lacks_events() || world.received_bytes() >= budget.bytes) throw BudgetExhausted();
+  });
+  try {
+    phases();
+  } catch (const BudgetExhausted&) {
+    const std::string spent = lacks_events() ? fmt::format("{} events", budget.events)
+                                             : fmt::format("{} bytes", budget.bytes);
+    world.checker().violation(fmt::format(
+        "budget: the run has spent its {} at {:.1f} s, in the phase '{}'; {}", spent,
+        to_ms(world.now()) / 1e3, world.phases().back().name, describe_oldest_request(world)));
+  }
+  world.before_each_event({});
+}
+
+}  // namespace steward::sim
