@@ -1,8 +1,8 @@
-# Tests of tools/mutants and tools/soak, which run copies of them in tiny mock projects.
+# Tests of tools/mutants, tools/seeds and tools/soak, which run them on mock projects and programs.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(name journal switches mutants soak)
+foreach(name journal switches mutants soak seeds)
   add_test(NAME tools.${name}
     COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v)
   set_tests_properties(tools.${name} PROPERTIES TIMEOUT 600 LABELS quick)
 endforeach()
-set_tests_properties(tools.mutants tools.soak PROPERTIES LABELS ci)
+set_tests_properties(tools.mutants tools.soak tools.seeds PROPERTIES LABELS ci)

@@ -1,0 +1,127 @@
+"""Tests tools/seeds with a mock of `steward sim`."""
+
+import json
+import subprocess
+import sys
+import tempfile
+import tomllib
+import unittest
+from collections import Counter
+from itertools import islice
+from pathlib import Path
+
+TOOLS = Path(__file__).resolve().parents[2] / "tools"
+sys.path.insert(0, str(TOOLS))
+
+from checks.sweeps import SHARES, TimeShares, fresh_runs, sweeps_of  # noqa: E402
+
+# A seed draws "even" or "odd", so only a forced draw gives a run both. Each draw is also a feature
+# and a probe. The file `orders` says what particular seeds do.
+MOCK = f"#!{sys.executable} -S" + """
+import json, os, signal, sys
+here, words = os.path.dirname(__file__), sys.argv
+if "--probes" in words:
+    for name in ("even", "odd"):
+        print(f"probe reached in 0 runs: {name}\\nfeature drawn in 0 runs: {name}")
+    print("pair drawn in 0 runs: even + odd")
+    sys.exit()
+seed = words[words.index("--seed") + 1]
+print(seed, file=open(here + "/runs", "a"), flush=True)
+order = json.load(open(here + "/orders")).get(seed)
+if order == "interrupt":
+    os.kill(os.getppid(), signal.SIGTERM)
+    signal.pause()
+if order == "grow":
+    bytearray(4 << 30)
+forced = [words[at + 1] for at, word in enumerate(words) if word == "--draw"]
+draws = sorted({("even", "odd")[int(seed) % 2], *forced})
+print(json.dumps({
+    "violations": ['agreement: a "fork"'] if order == "fail" else [], "trace": seed,
+    "events": int(seed), "received_bytes": 0, "draws": draws, "features": draws,
+    "probes": [] if order == "drift" else draws,
+    "phases": [{"name": "pace", "missed_premise": order == "miss"}]}))
+"""
+
+
+class Seeds(unittest.TestCase):
+    def setUp(self):
+        self.place = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.place / "steward").write_text(MOCK)
+        (self.place / "steward").chmod(0o755)
+        for name in ("failed.toml", "covering.toml"):
+            (self.place / name).touch()
+
+    def seeds(self, line, code=0, orders=None):
+        (self.place / "orders").write_text(json.dumps(orders or {}))
+        (self.place / "runs").write_text("")
+        done = subprocess.run([sys.executable, "-B", TOOLS / "seeds", "--program", "steward",
+                               "--lists", ".", "--jobs", "1", "--first", "1", *line.split()],
+                              cwd=self.place, capture_output=True, text=True, timeout=300)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        self.ran = [int(seed) for seed in (self.place / "runs").read_text().split()]
+        return done.stdout
+
+    def listed(self, name):
+        return tomllib.loads((self.place / name).read_text()).get("run", [])
+
+    def test_a_failed_seed_is_kept_once_and_stays_after_it_passes(self):
+        self.assertIn("replay: steward sim", self.seeds("--profile dense --count 3", 1, {2: "fail"}))
+        self.seeds("--count 0", 1, {2: "fail"})
+        self.seeds("--count 0")
+        self.assertEqual(self.ran, [2])
+        self.assertEqual([(run["seed"], run["failure"]) for run in self.listed("failed.toml")],
+                         [(2, 'agreement: a "fork"')])
+
+    def test_a_run_that_exceeds_its_memory_fails(self):
+        said = self.seeds("--profile dense --count 1", 1, {1: "grow"})
+        self.assertRegex(said, "seed 1 failed: abort: .*MemoryError")
+
+    def test_missed_premises_are_counted(self):
+        said = self.seeds("--profile dense --count 3", 0, {2: "miss"})
+        self.assertIn("'pace' missed its premise in 1 of 3 runs", said)
+
+    def test_it_resumes_at_the_interrupted_seed_until_the_program_changes(self):
+        line = "--profile dense --count 4 --journal journal"
+        self.seeds(line, 1, {3: "interrupt"})
+        self.assertEqual(self.listed("failed.toml"), [])
+        self.assertIn("4 runs passed", self.seeds(line))
+        self.assertEqual(self.ran, [3, 4])
+        (self.place / "steward").write_text(MOCK + "\n")
+        self.seeds(line)
+        self.assertEqual(self.ran, [1, 2, 3, 4])
+
+    def test_a_covering_run_must_reach_its_probe_until_it_is_replaced(self):
+        self.seeds("--count 0 --all-probes", 1)
+        self.seeds("--count 8 --cover --all-probes")
+        self.assertIn((1, ["odd"]), [(run["seed"], run["probes"]) for run in self.listed("covering.toml")])
+        self.assertIn("no longer reaches the probe 'odd'", self.seeds("--count 0", 1, {1: "drift"}))
+        self.seeds("--count 0 --cover", 0, {1: "drift"})
+        self.seeds("--count 0 --all-probes", 0, {1: "drift"})
+        self.assertNotIn(1, self.ran)
+
+    def test_the_search_forces_the_draws_of_a_missing_pair(self):
+        self.assertIn("0 of 1 pairs", self.seeds("--profile small --count 2"))
+        self.assertIn("1 of 1 pairs", self.seeds("--profile small --count 2 --all-pairs"))
+        self.seeds("--profile small --count 1 --all-pairs", 1)
+
+
+class Shares(unittest.TestCase):
+    def test_profiles_share_time_and_not_counts(self):
+        shares, seconds = TimeShares(list(SHARES)), Counter()
+        for _ in range(2000):
+            profile = shares.neediest()
+            cost = {"dense": 0.1, "small": 1, "bulk": 8}[profile]
+            shares.start(profile)
+            shares.finish(profile, cost)
+            seconds[profile] += cost
+        for profile, percent in SHARES.items():
+            self.assertAlmostEqual(100 * seconds[profile] / seconds.total(), percent, delta=1)
+
+    def test_a_hundred_runs_give_each_sweep_its_percentage(self):
+        for profile in SHARES:
+            runs = islice(fresh_runs(profile, 12345), 100)
+            self.assertEqual(Counter(run.sweep for run in runs), sweeps_of(profile))
+
+
+if __name__ == "__main__":
+    unittest.main()
