@@ -4,6 +4,7 @@
 
 #include "common/probe.h"
 #include "sim/testing/clusters.h"
+#include "sim/testing/violations.h"
 #include "sim/world.h"
 
 namespace steward::sim {
@@ -400,6 +401,11 @@ class Constant final : public StateMachine {
 
 class Fork : public RecoveryCase {
  protected:
+  void SetUp() override {
+    expect_violation("agreement:");
+    allow_violation("");  // Other promises rest on agreement.
+  }
+
   // The servers of the first so many sites begin with another state than the others.
   void make_different(const ClusterConfig& config, SiteId sites) {
     const std::size_t servers = sites * config.sites[0].servers.size();
