@@ -78,6 +78,13 @@ TEST(Cores, PaxosWindow) {
             kGapFilled | kCheckpointsUsed);
 }
 
+// Only so long a log is truncated while a vote above the checkpoint is still open.
+TEST(Cores, PaxosTruncation) {
+  enumerate(
+      {.protocol = kPaxos, .sequences = 6, .window = 2, .checkpoint_interval = 1, .faults = 2},
+      kCheckpointsUsed | kSlotsDiscarded);
+}
+
 TEST(Cores, PaxosCheckpoints) {
   enumerate({.protocol = kPaxos,
              .sequences = 3,
