@@ -1,7 +1,7 @@
 steward_library(client
   SOURCES answers.cc client.cc client_probes.cc cluster_options.cc epoch_watch.cc receipts.cc
     servers.cc sign_update.cc trust.cc
-    client_connections.cc entry_pace.cc signal_watch.cc
+    entry_pace.cc refusals.cc signal_watch.cc site_return.cc
   DEPS steward_epochs steward_wire steward_crypto steward_common HEADERS wire JOINED)
 steward_test(client
   SOURCES answers_test.cc client_test.cc epoch_watch_test.cc few_readers_test.cc read_floor_test.cc

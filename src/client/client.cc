@@ -22,16 +22,9 @@ constexpr std::size_t kLightBytes = 4 << 10;
 constexpr std::size_t kLightLoadBytes = 64 << 10;
 constexpr std::size_t kBytesInT0 = 512 << 10;  // that a slow cluster is thought to order
 
-// A client avoids its own site for 2·T0 at first, and for twice as long each time up to 128·T0.
-constexpr std::uint32_t kMaxAvoidanceDoublings = 7;
-
 // A query's id names its attempt too, so that an answer to the first is not taken for the second's.
 constexpr std::uint64_t query_id(RequestId request, std::uint32_t attempt) {
   return request * kQueryAttempts + attempt;
-}
-
-Error unknown(const std::string& why) {
-  return {ErrorCode::kUnknown, why + ": it may have been executed, or may be yet"};
 }
 
 bool is_anothers(const wire::Reply& reply, const Options& options) {
@@ -42,13 +35,6 @@ bool is_anothers(const wire::Reply& reply, const Options& options) {
 // deadline, and each round lasts a whole timeout.
 bool has_only_executors(const Servers& servers) {
   return !servers.connected().empty() && !servers.best(0, {});
-}
-
-bool are_all_that_answer(const ServerList& servers, const Trust& trust) {
-  for (ServerIndex one = 0; one < trust.servers(); ++one) {
-    if (trust.answers(one) && std::ranges::count(servers, one) == 0) return false;
-  }
-  return true;
 }
 
 }  // namespace
@@ -150,14 +136,9 @@ void Client::order(RequestId id, Request& request, Output& out) {
   session.request = id;
   request.timestamp = ++session.timestamp;
   request.attempts = request.waited = 0;
-  request.answers.clear();
-  request.sent_to.clear();
-  request.tried.clear();
+  request.forget_servers();
   request.was_sent = false;
   request.seen = seen_;
-  request.refusals.clear();
-  request.refuser.reset();
-  request.evidence = {};
   request.signed_message.reset();
   weigh(request);
 
@@ -199,11 +180,9 @@ void Client::send_update(RequestId id, Request& request, Output& out) {
     request.chosen = to_one ? servers_.best(request.session, request.tried) : std::nullopt;
   }
   if (request.chosen) to = {*request.tried.insert(*request.chosen).first};
-  if (request.chosen && options_.trust.site_of(*request.chosen) != 0 &&
-      !std::exchange(will_forgive_, true)) {
-    steward::probe<"client sends an update to another site">();
-    avoidances_ = std::min(avoidances_ + 1, kMaxAvoidanceDoublings);
-    out.timers.push_back({kForgiveTimer, options_.retry * (1 << avoidances_)});
+  if (request.chosen && options_.trust.site_of(*request.chosen) != 0) {
+    const auto after = site_return_.on_leaving(options_.retry);
+    if (after) out.timers.push_back({kForgiveTimer, after});
   }
   send_copies(id, request, std::move(to), out);
 }
@@ -232,9 +211,7 @@ void Client::not_sent(RequestId update, ServerIndex to) {
 
 // It runs once in every T0, however long the pause is, so that no reply has to move the timer.
 void Client::update_is_late(RequestId id, Request& request, Output& out) {
-  if (options_.trust.include_correct(servers_in(request.refusals))) {
-    return end_refused(id, request, out);
-  }
+  if (request.refusals.end_period(options_.trust)) return end_refused(id, request, out);
   if (!request.signed_message) return;
   servers_.end_update(id, request.patience > 0);  // The server of a light one fails instead.
   ++request.waits;
@@ -255,7 +232,7 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
 bool Client::ask_for_missing_replies(RequestId id, Request& request, Output& out) {
   std::set<ServerIndex> repliers;
   for (const auto& [server, answer] : request.answers) repliers.insert(server);
-  for (const auto& [server, refusal] : request.refusals) repliers.insert(server);
+  for (const ServerIndex server : request.refusals.servers()) repliers.insert(server);
   request.tried.insert(repliers.begin(), repliers.end());
   if (!request.evidence.take_new_replies(repliers.size(), request.patience > 0)) return false;
   ServerList to = servers_.all_connected();
@@ -379,21 +356,13 @@ void Client::query_is_late(RequestId id, Request& request, Output& out) {
   }
 }
 
-// An outage of the whole cluster looks like a fault of the own site, so the first period is short.
-void Client::forgive_own_site(Output& out) {
-  if (!std::exchange(will_forgive_, false)) {
-    avoidances_ = 0;  // The site has served this client for the longest period.
-    return;
-  }
-  steward::probe<"client returns to its own site">();
-  servers_.forgive_own_site();
-  out.timers.push_back({kForgiveTimer, options_.retry * (1 << kMaxAvoidanceDoublings)});
-}
-
 void Client::timer_fired(TimerId timer, Output& out) {
   if (timer == kProbeTimer) just_probed_ = false;
   if (timer == kIdleTimer) look_if_idle(out);
-  if (timer == kForgiveTimer) forgive_own_site(out);
+  if (timer == kForgiveTimer) {
+    const auto after = site_return_.on_timer(options_.retry, servers_);
+    if (after) out.timers.push_back({kForgiveTimer, after});
+  }
   if (timer == kSignalTimer) signals_.on_timer({options_, servers_, out});
   const RequestId id = timer / 2;
   const auto found = requests_.find(id);
@@ -404,7 +373,7 @@ void Client::timer_fired(TimerId timer, Output& out) {
     const std::string why = options_.trust.sites().size() > 1
                                 ? "not enough sites agreed in time"
                                 : "not enough servers of the site agreed in time";
-    complete(id, harmless ? Error{ErrorCode::kUnavailable, why} : unknown(why), 0, out);
+    complete(id, harmless ? Error{ErrorCode::kUnavailable, why} : unknown_outcome(why), 0, out);
   } else if (request.is_query) {
     query_is_late(id, request, out);
   } else if (!uninformed_.contains(id)) {
@@ -459,9 +428,8 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   complete(id, reply.result(), reply.sequence(), out);
 }
 
-// The update gets another session if it was not executed in this one: if that is another's, or has
-// executed nothing since it was signed. Else those that executed it may still tell; a refusal never
-// replaces their word. A read may be executed twice.
+// The update gets another session if it was not executed in this one. Otherwise the servers that
+// executed it may still send the result, which a refusal never replaces.
 void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out) {
   Request& request = requests_.at(id);
   // Only f+1 executors are correct. If one has answered before the session expired and another
@@ -470,24 +438,17 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
   if (has_answered && options_.trust.takes_updates(from)) return;
   // The signature that is being made would be taken for that of the next session.
   if (!request.signed_message) return;
-  const bool never = reply.has_executed_by() && reply.executed_by() <= request.seen;
   const bool taken = is_anothers(reply, options_);
-  request.refusals[from] = {
-      ((never || taken) && !has_answered) || request.is_read,
-      has_answered || (!taken && reply.outcome() == wire::OUTCOME_RESULT_GONE),
-      reply.next_session()};
-  const ServerList agree = servers_where(request.refusals, std::mem_fn(&Refusal::repeatable));
-  if (!options_.trust.include_correct(agree)) {
-    if (are_all_that_answer(servers_in(request.refusals), options_.trust)) {
-      return end_refused(id, request, out);
-    }
+  request.refusals.add(from, reply, {request.seen, request.is_read, taken, has_answered});
+  if (!request.refusals.allow_another_session(options_.trust)) {
+    if (request.refusals.are_from_all(options_.trust)) return end_refused(id, request, out);
     if (request.refuser || !request.sent_to.contains(from)) return;
     // It has not passed the update on, so the others say nothing unless they are asked.
     request.refuser = from;
     return send_update(id, request, out);
   }
   steward::probe<"update moves to another session">();
-  skip_sessions(request);
+  skip_to(request.refusals.next_session(options_.trust));
   sessions_.erase(request.session);
   // Those that were idle for longer have expired, too.
   for (const std::uint64_t session : std::exchange(free_sessions_, {})) sessions_.erase(session);
@@ -497,17 +458,8 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
 
 // A server that had the result would have sent it by now.
 void Client::end_refused(RequestId id, const Request& request, Output& out) {
-  const bool executed = options_.trust.include_correct(
-      servers_where(request.refusals, std::mem_fn(&Refusal::executed)));
-  const Error gone{ErrorCode::kUnknown,
-                   "it was executed, but its answer was lost and too large to be kept"};
-  skip_sessions(request);
-  complete(id, executed ? gone : unknown("the session expired"), 0, out);
-}
-
-// To an id that can still be opened, by the word of a correct server.
-void Client::skip_sessions(const Request& request) {
-  skip_to(believe_field(request.refusals, &Refusal::next_session, options_.trust));
+  skip_to(request.refusals.next_session(options_.trust));
+  complete(id, request.refusals.error(options_.trust), 0, out);
 }
 
 void Client::skip_to(std::uint64_t session) {
@@ -585,6 +537,62 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
   payload_bytes_ -= found->second.payload.size();
   uninformed_.erase(id);
   requests_.erase(found);
+}
+
+void Client::connected(ServerIndex server, Output& out) {
+  const bool needed = !options_.trust.are_quorum(reachable());
+  if (server >= options_.trust.servers() || !servers_.connect(server)) return;
+  signals_.on_connected(server, {options_, servers_, out});
+  const bool reads_wait = !floor_.sequence() && !requests_.empty();
+  if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
+  for (auto& [id, request] : requests_) {
+    if (request.is_query) {
+      if (!reads_wait && options_.trust.answers(server))
+        out.sends.push_back({{server}, query_message(id, request)});
+    } else if (request.signed_message && request.sent_to.empty()) {
+      send_update(id, request, out);
+    } else if (request.signed_message && (needed || request.patience == 0)) {
+      // It may have executed it already, and had nobody to tell.
+      note_sent(request, server);
+      out.sends.push_back({{server}, *request.signed_message, id});
+    }
+  }
+}
+
+void Client::change_servers(const Options& cluster) {
+  options_.trust = cluster.trust;
+  options_.retry = cluster.retry;
+  options_.query_timeout = cluster.query_timeout;
+  if (options_.few_timeout > Duration(0)) options_.few_timeout = cluster.few_timeout;
+  servers_ = Servers(options_.trust);
+  floor_.change_servers(options_.trust);
+  receipts_ = Receipts(options_.trust, cluster.read_receipt, cluster.epoch_start);
+  lies_.assign(options_.trust.servers(), 0);
+  probed_.assign(options_.trust.servers(), 0);
+  signals_.change_servers();
+  said_rules_.clear();
+  standings_.clear();
+  for (auto& [id, request] : requests_) {
+    request.forget_servers();
+    request.few.clear();
+    request.giver.reset();
+    request.given.reset();
+    request.attempts = std::min(request.attempts, 1U);  // The back-off was for the old servers.
+  }
+}
+
+void Client::disconnected(ServerIndex server, Output& out) {
+  if (!servers_.disconnect(server)) return;
+  for (auto& [id, request] : requests_) {
+    if (request.is_query || !request.signed_message) continue;
+    // The servers of a Byzantine site could each hold the update for a while, and then leave.
+    const bool is_suspect = request.waits > 0 || options_.trust.sites().size() > 1;
+    if (request.chosen == server && is_suspect) servers_.failed(server);
+    // Nobody else has it: do not wait for the timer.
+    if (request.sent_to.erase(server) != 0 && request.sent_to.empty()) {
+      send_update(id, request, out);
+    }
+  }
 }
 
 }  // namespace steward::client

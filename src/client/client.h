@@ -20,9 +20,11 @@
 #include "client/answers.h"
 #include "client/read_floor.h"
 #include "client/receipts.h"
+#include "client/refusals.h"
 #include "client/retry_evidence.h"
 #include "client/servers.h"
 #include "client/signal_watch.h"
+#include "client/site_return.h"
 #include "common/backoff.h"
 #include "common/bytes.h"
 #include "common/features.h"
@@ -150,13 +152,7 @@ class Client {
   const std::vector<std::uint64_t>& lies() const { return lies_; }
 
  private:
-  // What a server says instead of a result.
-  struct Refusal {
-    bool repeatable = false;  // the update, in another session
-    bool executed = false;
-    std::uint64_t next_session = 0;
-  };
-  // What it has answered to a probe.
+  // What a server has answered to a probe.
   struct Standing {
     Sequence sequence = 0;
     std::uint64_t next_session = 0;
@@ -190,12 +186,24 @@ class Client {
     std::optional<ServerIndex> chosen;  // the last of them
     bool was_sent = false;              // in this session, to whomever
     Sequence seen = 0;                  // what had been executed when it was signed
-    std::map<ServerIndex, Refusal> refusals;
+    Refusals refusals;
     std::uint32_t waited = 0;            // in T0, since it was first sent
     std::uint32_t patience = 0;          // of a heavy one, in T0 for each attempt; else 0
     Servers::Moment looked = 0;          // when it was last sent, or waited on
     std::optional<ServerIndex> refuser;  // the first to get it, if that has refused it
     RetryEvidence evidence;
+
+    // Forgets which servers were given the update, and what they have said.
+    void forget_servers() {
+      answers.clear();
+      sent_to.clear();
+      tried.clear();
+      chosen.reset();
+      refusals = {};
+      refuser.reset();
+      looked = 0;
+      evidence = {};
+    }
   };
   struct Session {
     std::uint64_t timestamp = 0;  // of the last update
@@ -226,7 +234,6 @@ class Client {
   void reply_received(ServerIndex from, const wire::Reply& reply, Output& out);
   void refused(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out);
   void end_refused(RequestId id, const Request& request, Output& out);
-  void skip_sessions(const Request& request);
   void skip_to(std::uint64_t session);
   void query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out);
   void complete(RequestId id, Result<Bytes> result, Sequence sequence, Output& out);
@@ -239,7 +246,6 @@ class Client {
   void await_standings(RequestId id, Output& out);
   void begin(Output& out);
   void look_if_idle(Output& out);
-  void forgive_own_site(Output& out);
 
   Options options_;
   Servers servers_;
@@ -256,8 +262,7 @@ class Client {
   RequestId next_request_ = 1;
   RequestId next_observed_ = 1;  // earlier requests overlap the last one that `delay_` observed
   std::vector<std::uint64_t> lies_;
-  bool will_forgive_ = false;      // its own site, while updates go to another
-  std::uint32_t avoidances_ = 0;   // of its own site, in close succession
+  SiteReturn site_return_;
   std::size_t payload_bytes_ = 0;  // of all requests
 
   std::uint64_t probes_ = 0;
