@@ -27,7 +27,14 @@ const Step& SiteStates::step(Id state, Id input) {
   if (known.steps.size() <= input) known.steps.resize(input + 1);
   if (known.steps[input]) return *known.steps[input];
   Site site = replay(known.summary.site, known.history);
-  Step step{.messages = site.take(input)};
+  Step step;
+  try {
+    step.messages = site.take(input);
+  } catch (const Violation& violation) {
+    // The check for stuck sites also takes steps, which are in no schedule.
+    throw Violation(std::string(violation.what()) + " This happens when site " +
+                    std::to_string(known.summary.site) + " " + inputs_[input].text + ".");
+  }
   std::vector<Id> history = known.history;
   history.push_back(input);
   step.next = add(site, std::move(history));
