@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "common/check.h"
+#include "common/probe.h"
 
 namespace steward::sim {
 namespace {
@@ -24,6 +25,12 @@ std::vector<CommandWords> steps_in(const kv::Command& command) {
     steps.emplace_back(std::istream_iterator<Bytes>(line), std::istream_iterator<Bytes>());
   }
   return steps;
+}
+
+bool is_guarded_search(const kv::Request& request) {
+  if (request.commands_size() != 1) return false;
+  const auto& words = request.commands(0).args();
+  return words.size() > 3 && words[0] == "SCAN" && words[3].starts_with('@');
 }
 
 template <class Message>
@@ -60,6 +67,9 @@ void NaiveStore::executed(BytesView client, BytesView payload, const Bytes& resu
     check_registration(asker, order.registration(),
                        decoded_as<kv::MessagesResponse>(response.messages()).registered());
   }
+  if (is_guarded_search(request) && !response.values().empty()) {
+    return check_old_search(asker, request.commands(0).args(3), response.values(0));
+  }
   if (request.login().empty()) {
     if (!response.refusals().empty()) violation("permissions: an unconfined request is refused");
     return;
@@ -94,6 +104,16 @@ void NaiveStore::check_registration(Asker asker, const kv::Registration& registr
 bool NaiveStore::allows_whole(const Asker& asker, const kv::Command& command) const {
   const auto allows = [&](const CommandWords& one) { return versions_.back().allows(asker, one); };
   return allows(words_in(command)) && std::ranges::all_of(steps_in(command), allows);
+}
+
+// The sender would not notice missing keys, so it must be allowed to read all that could match.
+void NaiveStore::check_old_search(Asker asker, const Bytes& pattern, const kv::Value& reply) const {
+  asker.login.set_key_only(true);
+  const bool is_refused = is_refusal_by_rule(reply.error());
+  if (is_refused) probe<"old sender's search is refused">();
+  if (versions_.back().lets_read(asker, pattern) ? is_refused : !reply.has_error()) {
+    violation("permissions: the rules decide otherwise on an old sender's search for " + pattern);
+  }
 }
 
 void NaiveStore::check_discarded(const Asker& asker, const kv::Request& request,

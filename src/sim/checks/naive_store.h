@@ -77,6 +77,7 @@ class NaiveStore {
   void check_registration(Asker asker, const kv::Registration& registration,
                           const kv::Registered& answer);
   bool allows_whole(const Asker& asker, const kv::Command& command) const;
+  void check_old_search(Asker asker, const Bytes& pattern, const kv::Value& reply) const;
   void check_discarded(const Asker& asker, const kv::Request& request, const Bytes& error) const;
   void check_command(const Asker& asker, const kv::Command& command, const kv::Value& reply);
   Bytes perform(const CommandWords& command);

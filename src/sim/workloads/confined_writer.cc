@@ -92,6 +92,10 @@ void ConfinedWriter::act() {
   }
   const std::uint64_t choice = random_.below(8);
   if (choice == 0 && seen_ > 0) return read();
+  if (choice == 2 && site_.env.checker.rules().has(Feature::kCompleteSearches) &&
+      random_.below(2) == 0) {
+    return search_as_old_sender();
+  }
   submit(choice == 1 ? draw_rule_change() : draw_commands());
 }
 
@@ -157,6 +161,15 @@ void ConfinedWriter::submit(const kv::Request& request) {
     seen_ = done.sequence;
     seen_version_ = version;
   });
+}
+
+// A release that predates permissions names no login.
+void ConfinedWriter::search_as_old_sender() {
+  kv::Request request;
+  append_words({"SCAN", "0", "MATCH", any_word(random_, {"@*", "@a*", "@b*"}), "COUNT", "1"},
+               request);
+  site_.clients.order(request.SerializeAsString(),
+                      [this](const client::Completion& /*done*/) { pause(); });
 }
 
 void ConfinedWriter::read() {

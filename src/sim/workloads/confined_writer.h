@@ -42,6 +42,7 @@ class ConfinedWriter {
   kv::Request draw_rule_change();
   void submit(const kv::Request& request);
   void read();
+  void search_as_old_sender();
 
   const MessageSite site_;
   Random random_;
