@@ -234,7 +234,8 @@ bool Client::ask_for_missing_replies(RequestId id, Request& request, Output& out
   for (const auto& [server, answer] : request.answers) repliers.insert(server);
   for (const ServerIndex server : request.refusals.servers()) repliers.insert(server);
   request.tried.insert(repliers.begin(), repliers.end());
-  if (!request.evidence.take_new_replies(repliers.size(), request.patience > 0)) return false;
+  const bool can_wait = request.patience > 0 && !request.refusals.is_last_period();
+  if (!request.evidence.take_new_replies(repliers.size(), can_wait)) return false;
   ServerList to = servers_.all_connected();
   // An executor that has answered may still have to refuse, as refused() explains.
   std::erase_if(to, [&](ServerIndex one) {

@@ -555,6 +555,8 @@ TEST_F(SharedKey, DoesNotRepeatAWriteWhoseResultIsGone) {
   const wire::Update update = update_of(informed(9, 3));
   for (const ServerIndex server : {0U, 3U}) reply(server, update, 1, "", wire::OUTCOME_RESULT_GONE);
   client_.timer_fired(armed(2s), out_);
+  EXPECT_EQ(update_of(last_send()).session(), update.session());
+  client_.timer_fired(armed(2s), out_);
   EXPECT_TRUE(out_.sends.empty());
   EXPECT_TRUE(out_.completions.at(0).result.error().message.starts_with("it was executed"));
 }

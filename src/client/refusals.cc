@@ -29,7 +29,19 @@ bool Refusals::are_from_all(const Trust& trust) const {
   return true;
 }
 
-bool Refusals::end_period(const Trust& trust) { return trust.include_correct(servers()); }
+// All refusals but one may be false, and that one may have only just arrived. Servers that could
+// still settle the update therefore get one whole period.
+bool Refusals::end_period(const Trust& trust) {
+  if (!trust.include_correct(servers())) return false;
+  ServerList helpful;
+  for (ServerIndex one = 0; one < trust.servers(); ++one) {
+    // An executor that reports an execution may have sent the result before.
+    if (!contains(one) || said_.at(one).repeatable || said_.at(one).executed) {
+      helpful.push_back(one);
+    }
+  }
+  return !trust.include_correct(helpful) || std::exchange(is_last_period_, true);
+}
 
 std::uint64_t Refusals::next_session(const Trust& trust) const {
   return believe_field(said_, &Refusal::next_session, trust);

@@ -47,13 +47,14 @@ class BackedOffClient : public testing::Test {
   }
 
   void reply(ServerIndex from, const wire::Update& update,
-             wire::Outcome outcome = wire::OUTCOME_EXECUTED) {
+             wire::Outcome outcome = wire::OUTCOME_EXECUTED, bool never_executed = false) {
     wire::ClientMessage message;
     wire::Reply& reply = *message.mutable_reply();
     reply.set_client("key");
     reply.set_session(update.session());
     reply.set_timestamp(update.timestamp());
     reply.set_outcome(outcome);
+    if (never_executed) reply.set_executed_by(0);
     client_.received(from, message, out_);
     carry_out();
   }
@@ -139,11 +140,41 @@ TEST_F(BackedOffClient, EndsAtOnceWhenEveryServerHasRefused) {
   expect_unknown();
 }
 
-TEST_F(BackedOffClient, EndsWithinAPeriodWhenACorrectServerHasRefused) {
+TEST_F(BackedOffClient, EndsWithinAPeriodWhenTooFewServersAreLeftToAnswer) {
   back_off(kSmall);
-  for (const ServerIndex server : {0U, 1U}) refuse(server);
+  for (const ServerIndex server : {0U, 1U, 2U}) refuse(server);
   pass(kT0);
   expect_unknown();
+}
+
+TEST_F(BackedOffClient, EndsWithinTwoPeriodsWhenACorrectServerHasRefused) {
+  back_off(kSmall);
+  for (int period = 0; period < 2; ++period) {
+    for (const ServerIndex server : {0U, 1U}) refuse(server);
+    pass(kT0);
+  }
+  expect_unknown();
+}
+
+TEST_F(BackedOffClient, AFalseRefusalDoesNotEndAnUpdateThatCanMoveToAnotherSession) {
+  back_off(kSmall);
+  refuse(3);
+  pass(kT0 - 1ms);
+  reply(0, first_, wire::OUTCOME_SESSION_EXPIRED, true);
+  pass(2ms);
+  reply(1, first_, wire::OUTCOME_SESSION_EXPIRED, true);
+  EXPECT_TRUE(out_.completions.empty());
+  EXPECT_EQ(out_.to_sign.size(), 2U);
+}
+
+TEST_F(BackedOffClient, AsksThoseThatMayHaveTheResultBeforeItGivesUp) {
+  first_ = submit(kLarge);
+  ASSERT_EQ(copies_during(0s), ServerList{1});
+  refuse(3);
+  reply(0, first_, wire::OUTCOME_RESULT_GONE);
+  EXPECT_EQ(copies_during(kT0), (ServerList{1, 2}));
+  for (const ServerIndex server : {1U, 2U}) reply(server, first_);
+  EXPECT_TRUE(out_.completions.at(0).result);
 }
 
 TEST_F(BackedOffClient, OneServerCausesOneEarlyRepeatAndPostponesNothing) {

@@ -119,6 +119,8 @@ TEST_F(TrustedSiteClient, GivesUpWhenOnlyOneCorrectExecutorAnsweredBeforeTheSess
   reply(1, wire::OUTCOME_SESSION_EXPIRED);
   EXPECT_EQ(out_.to_sign.size(), 1U);
   time_out();
+  EXPECT_TRUE(out_.completions.empty()) << "The third executor may confirm the result.";
+  time_out();
   ASSERT_EQ(out_.completions.size(), 1U);
   EXPECT_EQ(out_.completions[0].result.error().code, ErrorCode::kUnknown);
 }
