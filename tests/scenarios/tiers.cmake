@@ -43,6 +43,7 @@ set(ci_scenarios
   Compositions/TermsOfVersion7.LeaveASlowLeaderOnlyItsShareOfTheTime/*
   CrashOnly/StableCheckpointAfterMerge.*
   CrossSiteAnswers/AfterFailover.ACrashedServerInEachSiteCostsNothing/1
+  Determinism.OtherSeedsGiveOtherTraces
   Disks/AllNodesLost.TheSiteRecoversFromTheOthers/0
   DrawnRot.DamagesRecordsAndMakesServersAbandonSteps
   Evidence.ASlanderConvincesNobody
@@ -59,6 +60,7 @@ set(ci_scenarios
   LaggingVoterAfterMerge.*
   Latency.ElsewhereAtMostThreeCrossings
   Latency.InTheLeaderSiteTwoCrossings
+  Leaders.NoneIsReplacedWithoutNeed
   Links.CarryOneCopyOfTwoMessagesWhereSitesMayLie
   LostShare.IsRecoveredAndSigns
   Merges/PowerLoss.*
@@ -130,7 +132,7 @@ set(ci_scenarios
   StewardSeeds.ThreeSitesOfFourWithLiars
   Stores/InterruptedRecovery.*
   Stores/RaiseDuringRecovery.*
-  ThreeSites.AnswersOfLiarsDoNotReachClients
+  ThreeSites.PoisonedSharesCostLittleAndBlameTheGuilty
   TooManyLiars.InASiteLeaveProofsAgainstItsLeader
   TooManyLiars.WhichAreAllOfASiteLeaveProofsAgainstIt
   Transfer.AWipedServerBecomesLevelUnderLoad
@@ -145,7 +147,9 @@ set(ci_scenarios
   Users/Failover.TakesTheTimeOutAndLittleMore/0
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverSingle
-  WideViews/LyingSite.*/PbftOverSingle)
+  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPbft
+  WideViews/LyingSite.ThatProposesNothingIsReplaced/PbftOverSingle
+  WideViews/LyingSite.ThatStarvesAnotherIsReplaced/PbftOverSingle)
 
 set(soak_scenarios
   Accountability.SitesAgreeOnTheGraph
@@ -185,6 +189,7 @@ set(soak_scenarios
   Changes/LeadersAcrossEpochs.ADeadServerIsSkippedWithoutATimeout/PbftOverPaxos
   Changes/LeadersAcrossEpochs.AReplacedServerDoesNotLeadAgain/PbftOverPaxos
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Accountable
+  Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/FlatPbft
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/Steward
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/WidePaxos
   Compositions/BadClients.WithSeveralUpdatesForOneTimestampHarmNobody/WidePbft
@@ -222,7 +227,7 @@ set(soak_scenarios
   CrashOnly/StableCheckpointAfterMerge.ReachesTheServerThatTheSiteNeeds/Paxos
   CrossSiteAnswers/AfterFailover.ACrashedServerInEachSiteCostsNothing/0
   Determinism.ASeedGivesOneTrace
-  Determinism.OtherSeedsGiveOtherTraces
+  Determinism.RealSignaturesPassTheSameChecks
   Disks/AllNodesLost.TheSiteRecoversFromTheOthers/1
   Evidence.AServerThatWasDownHearsOfItLater
   Fairness.IsFoundViolatedInVersion7WhereNobodyWatchesTheLeader
@@ -236,7 +241,6 @@ set(soak_scenarios
   Forwarding.AFaultyClientDoesNotSteerOthersToACrashedServer
   IdleAmnesia.AServerThatWaitsForEverGetsLittleAndReplacesNobody
   LaggingVoterAfterMerge.SkipsAnInstallationWhoseStateIsGone
-  Leaders.NoneIsReplacedWithoutNeed
   Leaders.OfPaxosSitesAreReplaced
   Leaders.OfPbftSitesAreReplaced
   Links.CarryOneCopyOfOneMessageForEachBatchOfFiveSites
@@ -255,8 +259,8 @@ set(soak_scenarios
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PaxosOverPbft
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PbftOverPbft
   Merges/SiteAway.TakesTheStateOfOthersUnderLoad/PbftOverSingle
-  Milliseconds/OneKnowsBetter.*/0
-  Milliseconds/OneKnowsBetter.AReadmittedServerIsThereWhenAnotherFails/1
+  Milliseconds/OneKnowsBetter.*/1
+  Milliseconds/OneKnowsBetter.AReadmittedServerIsThereWhenAnotherFails/0
   Milliseconds/OneKnowsBetter.AReadmittedServerIsThereWhenTheLeaderFails/2
   Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/10
   Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/300
@@ -345,10 +349,10 @@ set(soak_scenarios
   ThreeSites.ACensoredSiteGetsItsTurn
   ThreeSites.ALyingDealerIsFoundOutAndSharesAreRenewed
   ThreeSites.AServerFetchesItsStateInSpiteOfLiars
+  ThreeSites.AnswersOfLiarsDoNotReachClients
   ThreeSites.EquivocatingLeadersDoNotDivideSites
   ThreeSites.FalseAccusationsFallBack
   ThreeSites.MutatedMessagesDoNoHarm
-  ThreeSites.PoisonedSharesCostLittleAndBlameTheGuilty
   ThreeSites.SiteDataFindsAWayAroundThoseWhoWithholdIt
   ThreeSites.WhatSitesHaveSaidMeansNothingWhenItComesAgain
   Time/AgreedTime.LeasesChangeHandsOnlyAfterTheyHaveEnded/PaxosOverPbft
@@ -381,10 +385,8 @@ set(soak_scenarios
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPbft
   WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PbftOverSingle
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPaxos
-  WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPbft
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PbftOverSingle
   WideViews/EachComposition.NoneIsReplacedWithoutNeed/PaxosOverPaxos
   WideViews/EachComposition.NoneIsReplacedWithoutNeed/PaxosOverPbft
   WideViews/EachComposition.NoneIsReplacedWithoutNeed/PbftOverSingle
-  WideViews/EachComposition.OneLeaderSiteAfterTheOtherIsCutOff/*
-  WideViews/LyingSite.ThatProposesNothingIsReplaced/PbftOverSingle)
+  WideViews/EachComposition.OneLeaderSiteAfterTheOtherIsCutOff/*)
