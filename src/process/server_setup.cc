@@ -38,6 +38,16 @@ namespace {
 
 // A disk that damages everything must not make the server spin.
 constexpr Duration kShortestRun = 1s;
+constexpr Duration kLongestLastMessage = 2s;
+constexpr Duration kLongestClose = 60s;
+
+// Writing to the log and closing the store can hang with the disk, and nothing else watches them.
+void exit_at_the_latest(Duration limit, int code) {
+  std::thread([limit, code] {
+    std::this_thread::sleep_for(limit);
+    std::_Exit(code);
+  }).detach();
+}
 
 constexpr Duration kInvitationPause = 1s;
 
@@ -320,6 +330,7 @@ class Process {
     supervisor_.pages().announce_stop(monitor::Pages::Clock::now());
     while (!told_to_stop && !(*host)->stop_unless_stuck()) told_to_stop = wait_for_stop_signal(1s);
     if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
+    if (told_to_stop && flags_.may_end_process) exit_at_the_latest(kLongestClose, kExitError);
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
@@ -352,10 +363,12 @@ class Process {
   // A thread cannot be ended inside a task, and no destructor may run beside it. An exit without
   // destructors is like a crash, which is safe at any moment.
   void give_up_on_work(bool has_saved_steps) const {
+    const int code = has_saved_steps ? kExitOk : kExitError;
+    if (flags_.may_end_process) exit_at_the_latest(kLongestLastMessage, code);
     if (!has_saved_steps) log::warning("the disk has not confirmed this server's last steps");
     if (flags_.may_end_process) {
       log::warning("stopped inside work that is stuck");
-      std::_Exit(has_saved_steps ? kExitOk : kExitError);
+      std::_Exit(code);
     }
     log::warning("waiting for work that is stuck; it is safe to end this process with SIGKILL");
   }

@@ -39,6 +39,15 @@ class IdleTrustedNode(HungDiskCase):
         self.assertEqual(unit.stop(), 1)
         self.assertIn("the disk has not confirmed", "\n".join(unit.journal))
 
+    def test_it_can_be_stopped_while_its_log_hangs_too(self):
+        unit, port = self.restart_as_unit(0, 0)
+        wait_for("all is well", lambda: not self.cluster.health()[1]["problems"])
+        self.addCleanup(self.hung_log.unlink, missing_ok=True)
+        self.hung_log.touch()
+        self.hung_disk.touch()
+        wait_for("the metric rises", lambda: self.stuck_seconds(port) >= 10)
+        self.assertEqual(unit.stop(), 1)
+
 
 class EndOfARun(HungDiskCase):
     local = "pbft"

@@ -34,7 +34,6 @@ constexpr Duration kTrialInterval = 10s;
 constexpr Duration kStopPoll = 100ms;
 constexpr Duration kPatienceWithDisk = 2s;
 constexpr Duration kPatienceAtStop = 10s;
-
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
 // A server that has more waiting is in the pool's way, and not in that of the protocol.
@@ -198,11 +197,12 @@ bool ServerHost::stop_unless_stuck() {
   }
   has_saved_steps_ = false;
   // Nothing watches the destructor, so the last sync is here. A full queue would block write().
-  while (!writing_.is_idle() && watch_.stuck().other == 0s) std::this_thread::sleep_for(1ms);
+  const auto is_patient = [this] { return watch_.stuck().other <= kPatienceAtStop; };
+  while (!writing_.is_idle() && is_patient()) std::this_thread::sleep_for(1ms);
   if (!failed_ && writing_.is_idle()) write(true, {});
   while (!signing_.stop_within(kStopPoll) || !verifying_.stop_within(kStopPoll) ||
          !verifying_clients_.stop_within(kStopPoll) || !writing_.is_idle()) {
-    if (watch_.stuck().other > kPatienceAtStop) return false;
+    if (!is_patient()) return false;
     std::this_thread::sleep_for(1ms);
   }
   return watch_.stuck().other == Duration(0);
