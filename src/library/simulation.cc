@@ -21,8 +21,8 @@ Result<std::uint64_t> simulate(const Simulation& simulation) {
   options.duration = simulation.duration;
   options.byzantine = simulation.seed % 2 == 0;
   options.vary_load = options.stop_at_violation = true;
-  // The caller chooses the size of the updates, so only the events have a budget.
-  options.max_bytes = std::numeric_limits<std::uint64_t>::max();
+  // The caller chooses the updates, and would have no way to raise a budget.
+  options.max_events = options.max_bytes = std::numeric_limits<std::uint64_t>::max();
   const auto report = sim::run(simulation.cluster, options);
   if (!report) return report.error();
   if (report->passed()) return report->updates;

@@ -11,8 +11,10 @@ namespace steward::sim {
 namespace {
 
 // These budgets are for a run of at most the following size.
-constexpr Budget kLightBudget{.events = 8'000'000, .bytes = std::uint64_t{2} << 30};
-constexpr Budget kHeavyBudget{.events = 30'000'000, .bytes = std::uint64_t{6} << 30};
+constexpr Budget kLightBudget{.events = 6'000'000, .bytes = std::uint64_t{1} << 30};
+constexpr Budget kBulkBudget{.events = 12'000'000, .bytes = std::uint64_t{3} << 30};
+// Without a profile, a calm cluster may run at its full rate all the time.
+constexpr Budget kFullBudget{.events = 30'000'000, .bytes = std::uint64_t{6} << 30};
 constexpr std::uint64_t kBudgetedMembers = 16;
 constexpr std::uint64_t kBudgetedClients = 5;
 constexpr Duration kBudgetedDuration = 10s;
@@ -45,7 +47,8 @@ Budget budget_of(const ClusterConfig& config, const RunOptions& options) {
       units_needed(members, kBudgetedMembers) *
       units_needed(options.world.workload.users + options.world.bad_clients, kBudgetedClients) *
       units_needed(static_cast<std::uint64_t>(options.duration.count()), kBudgetedDuration.count());
-  const Budget& unit = is_light(options.profile) ? kLightBudget : kHeavyBudget;
+  const Budget& heavy = options.profile == Profile::kBulk ? kBulkBudget : kFullBudget;
+  const Budget& unit = is_light(options.profile) ? kLightBudget : heavy;
   return {.events = options.max_events.value_or(scale * unit.events),
           .bytes = options.max_bytes.value_or(scale * unit.bytes)};
 }

@@ -7,6 +7,7 @@ namespace steward::sim {
 namespace {
 
 constexpr std::uint64_t kFullLoad = 32;  // one run in so many
+constexpr std::uint64_t kFullBulkLoad = 8;
 constexpr Duration kShortestThought{10'000};
 constexpr Duration kLongestThought{200'000};
 constexpr Duration kShortestPatience{200'000};
@@ -45,7 +46,8 @@ WorldOptions with_drawn_load(const ClusterConfig& config, const RunOptions& opti
   if (light) world.workload.users = std::min(world.workload.users, kMostLightUsers);
   world.workload.users = 1 + static_cast<std::uint32_t>(random.below(world.workload.users));
   // Some runs as fast as it goes.
-  if (random.below(kFullLoad) == 0 && !light) return world;
+  const std::uint64_t one_in = options.profile == Profile::kBulk ? kFullBulkLoad : kFullLoad;
+  if (random.below(one_in) == 0 && !light) return world;
   const Duration shortest = light ? kShortestLightThought : kShortestThought;
   world.workload.think = random.between(shortest, kLongestThought) * weight_of_update(config);
   return world;
