@@ -31,6 +31,10 @@ order = json.load(open(here + "/orders")).get(seed)
 if order == "interrupt":
     os.kill(os.getppid(), signal.SIGTERM)
     signal.pause()
+if order == "killed":
+    os.kill(os.getpid(), signal.SIGKILL)
+if order == "rebuilt":
+    os.utime(__file__)
 if order == "grow":
     bytearray(4 << 30)
 forced = [words[at + 1] for at, word in enumerate(words) if word == "--draw"]
@@ -75,6 +79,11 @@ class Seeds(unittest.TestCase):
     def test_a_run_that_exceeds_its_memory_fails(self):
         said = self.seeds("--profile dense --count 1", 1, {1: "grow"})
         self.assertRegex(said, "seed 1 failed: abort: .*MemoryError")
+
+    def test_a_disturbed_run_neither_passes_nor_fails(self):
+        for order in ("rebuilt", "killed"):
+            self.seeds("--profile dense --count 1 --journal journal", 2, {1: order})
+            self.assertEqual((self.ran, self.listed("failed.toml")), ([1], []))
 
     def test_missed_premises_are_counted(self):
         said = self.seeds("--profile dense --count 3", 0, {2: "miss"})

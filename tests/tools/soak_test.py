@@ -37,7 +37,7 @@ def run(name):
     if (BUILD / f"hang-{name}").exists():
         signal.pause()
 """,
-    "tests/first_test.py": "import helper\nPAGE = 'docs/read.md'\nhelper.run('first')\n",
+    "tests/first_test.py": "import helper\nPAGE = 'docs/read.txt'\nhelper.run('first')\n",
     "tests/last_test.py": "import helper\nhelper.run('last')\n",
     "tests/cases_test.py": """import helper, unittest
 class Cases(unittest.TestCase):
@@ -45,7 +45,7 @@ class Cases(unittest.TestCase):
     def test_b(self): helper.run("b")
 if __name__ == "__main__": unittest.main()
 """,
-    **dict.fromkeys(("data/input", "tests/files/input", "docs/read.md", "docs/other.md",
+    **dict.fromkeys(("data/input", "tests/files/input", "docs/read.txt", "docs/other.txt",
                      "build/ran"), ""),
 }
 # The mock of clang-tidy objects to any file that contains the word "bad".
@@ -96,13 +96,14 @@ class Soak(unittest.TestCase):
         self.assertEqual(self.items_of("tools/soak", "tests", code=1), "last")
         (self.build / "fail-last").unlink()
         self.assertEqual(self.items_of("tools/soak", "tests"), "last")
-        self.assertRegex(self.project.run("tools/soak", "--list"), r"tests +passed")
+        self.assertRegex(self.project.run("tools/soak", "--list"),
+                         r"tests +passed.*\n.*last has both failed and passed")
         self.assertEqual(self.items_of("tools/soak", "tests", "--again"), "first last unit")
 
     def test_an_edit_repeats_the_tests_that_depend_on_it(self):
         self.project.run("tools/soak", "tests")
-        for file, text, repeated in (("docs/other.md", "x", ""),
-                                     ("docs/read.md", "x", "first"),
+        for file, text, repeated in (("docs/other.txt", "x", ""),
+                                     ("docs/read.txt", "x", "first"),
                                      ("data/input", "x", "unit"),
                                      ("tests/last_test.py", "\n", "last"),
                                      ("tests/files/input", "x", "first last"),
@@ -114,15 +115,15 @@ class Soak(unittest.TestCase):
 
     def test_a_pass_does_not_count_if_an_input_changed_meanwhile(self):
         self.project.append("tests/first_test.py", "(helper.BUILD.parent / PAGE).write_text('x')\n")
-        self.project.run("tools/soak", "tests")
-        self.project.write("docs/read.md", "")
-        self.assertEqual(self.items_of("tools/soak", "tests"), "first")
+        self.project.run("tools/soak", "tests", code=1)
+        self.project.write("docs/read.txt", "")
+        self.assertEqual(self.items_of("tools/soak", "tests", code=1), "first")
 
     def test_resumes_under_a_sanitizer(self):
         self.project.run("tools/build", "tsan")
         self.project.write("tools/build", "#!/bin/sh\n")  # The mock lacks the real targets.
         self.assertEqual(self.items_of("tools/soak", "threads"), "unit")
-        self.project.append("docs/other.md", "x")
+        self.project.append("docs/other.txt", "x")
         self.assertEqual(self.items_of("tools/soak", "threads"), "")
         self.project.write("tests/thread_sanitizer.supp", "race:x")
         self.assertEqual(self.items_of("tools/soak", "threads"), "unit")

@@ -45,6 +45,11 @@ class Journal:
         with self._lock:
             return self._results.get((item, program))
 
+    def items_with(self, flag: str) -> list[str]:
+        """The items in whose result, for any program, this field is true."""
+        with self._lock:
+            return sorted({item for (item, _), result in self._results.items() if result.get(flag)})
+
     def put(self, item: str, program: str, result: dict[str, Any]) -> None:
         if self._path is None:
             return

@@ -40,12 +40,15 @@ class Passes:
               "the same inputs", flush=True)
 
     def has(self, test: Test) -> bool:
-        return self._journal.get(test.name, self._key(test)) is not None
+        result = self._journal.get(test.name, self._key(test))
+        return bool(result and result["passed"])
 
-    def add(self, test: Test) -> None:
+    def add(self, test: Test, passed: bool) -> None:
         # If a file was edited during the run, nobody knows which version has passed.
         if self._inputs.digest(test.files) == self._digests[test.files]:
-            self._journal.put(test.name, self._key(test), {"passed": True})
+            # A test runs again with the same inputs only if it has failed.
+            unsteady = passed and self._journal.get(test.name, self._key(test)) is not None
+            self._journal.put(test.name, self._key(test), {"passed": passed, "unsteady": unsteady})
 
     def _key(self, test: Test) -> str:
         return digest_of_values(test.definition, self._digests[test.files])
@@ -86,8 +89,8 @@ def resume_ctest(journal: Journal, preset: str, selection: list[str]) -> bool:
         for line in ctest.stdout or ():
             if result := CTEST_RESULT.match(line):
                 test = waiting.pop((result[1], result[2]), None)
-                if test and result[3].endswith("Passed"):
-                    passes.add(test)
+                if test and "***Skipped" not in line:
+                    passes.add(test, result[3].endswith("Passed"))
             print(line, end="", flush=True)
     if waiting:
         print(f"resume: ctest has not reported on {len(waiting)} tests, such as {min(waiting)[1]}")
@@ -108,9 +111,9 @@ def resume_unittest(journal: Journal, preset: str, script: Path) -> bool:
     for test in tests:
         if passes.has(test):
             continue
-        if subprocess.run([*python, str(script), "-v", test.name]).returncode == 0:
-            passes.add(test)
-        else:
+        passed = subprocess.run([*python, str(script), "-v", test.name]).returncode == 0
+        passes.add(test, passed)
+        if not passed:
             failed.append(test.name)
     if failed:
         print(f"resume: these tests have failed: {', '.join(failed)}")

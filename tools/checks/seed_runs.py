@@ -19,6 +19,12 @@ from checks.tree import ROOT
 MOST_ADDRESS_BYTES = 3_000_000_000
 # A run's own budget counts events, so it cannot end a loop within one event. This limit does.
 MOST_PROCESSOR_SECONDS = 1800
+ENDED_FROM_OUTSIDE = (signal.SIGHUP, signal.SIGINT, signal.SIGKILL, signal.SIGTERM)
+NOT_STARTED = (126, 127)
+
+
+class Disturbed(Exception):
+    """A run has no verdict, for a reason that does not lie in its seed."""
 
 
 @dataclass(frozen=True, order=True)
@@ -63,6 +69,8 @@ class Outcome:
 def outcome_of(code: int, output: str, errors: str) -> Outcome:
     end = f"signal {-code}" if code < 0 else f"exit code {code}"
     abort = f"abort: {end}: {' '.join(errors.strip().splitlines()[-2:])}"
+    if -code in ENDED_FROM_OUTSIDE or code in NOT_STARTED:
+        raise Disturbed(f"a run was ended from outside or could not start ({abort})")
     try:
         report = json.loads(output)
     except ValueError:
@@ -80,7 +88,9 @@ class Runner:
 
     def __init__(self, program: Path, journal: Journal, jobs: int) -> None:
         clusters = sorted([*ROOT.glob("examples/*.toml"), *ROOT.glob("tests/scenarios/*.toml")])
-        self._digest = digest_of(program, *clusters)
+        self._inputs = [program, *clusters]
+        self._first_times = self._change_times()
+        self._digest = digest_of(*self._inputs)
         self._program = program
         self._journal = journal
         self._jobs = jobs
@@ -107,11 +117,15 @@ class Runner:
                 for child in list(self._children):
                     os.kill(child, signal.SIGTERM)
 
+    def _change_times(self) -> list[int]:
+        return [path.stat().st_ctime_ns if path.exists() else 0 for path in self._inputs]
+
     def _run(self, run: Run) -> Outcome:
         if outcome := self.remembered(run):
             return outcome
-        command = ["prlimit", f"--as={MOST_ADDRESS_BYTES}", f"--cpu={MOST_PROCESSOR_SECONDS}",
-                   "--core=0", str(self._program), *run.arguments(), "--json"]
+        command = ["prlimit", f"--as={MOST_ADDRESS_BYTES}", "--core=0",
+                   f"--cpu={MOST_PROCESSOR_SECONDS}:{MOST_PROCESSOR_SECONDS + 10}",
+                   str(self._program), *run.arguments(), "--json"]
         with (tempfile.TemporaryFile("w+", errors="replace") as errors,
               subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=errors,
                                text=True) as process):
@@ -122,6 +136,8 @@ class Runner:
             process.returncode = os.waitstatus_to_exitcode(status)
             errors.seek(0)
             outcome = outcome_of(process.returncode, output, errors.read())
+        if self._change_times() != self._first_times:
+            raise Disturbed("the program or a cluster file has changed during the run")
         outcome.seconds = usage.ru_utime + usage.ru_stime
         outcome.mib = usage.ru_maxrss >> 10
         if not outcome.failure:

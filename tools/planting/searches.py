@@ -17,8 +17,8 @@ TESTS_TIMEOUT_S = 300
 TIMED_OUT = 124  # the exit code of timeout(1)
 ENDED_FROM_OUTSIDE = (signal.SIGHUP, signal.SIGINT, signal.SIGKILL, signal.SIGTERM)
 # The simulator's budgets cannot end a loop within one step. Each seed has a process of its own,
-# which then fails at this limit on its processor time.
-LIMIT_OF_SEED = ["prlimit", "--cpu=900", "--core=0"]
+# which then fails at these limits on its processor time and memory.
+LIMIT_OF_SEED = ["prlimit", "--cpu=900:910", "--as=3000000000", "--core=0"]
 SEEDS_PER_TURN = 10
 PROGRESS_INTERVAL_S = 60
 FAILED_SEED = re.compile(r"^seed (\d+) failed: (.*)", re.MULTILINE)
@@ -55,7 +55,7 @@ def first_failed_test(program: list[str], tests: str) -> tuple[str, str] | None:
 def search_tests(subject: Subject, search: TestSearch) -> Verdict:
     for tests in search.filters:
         if failure := first_failed_test(subject.faulty, tests):
-            without = first_failed_test(subject.correct, failure[0])
+            without = first_failed_test(subject.correct, tests)
             return Verdict(SOUR if without else FOUND, ": ".join(without or failure))
     return Verdict(MISSED, f"by none of: {'; '.join(search.filters)}")
 
@@ -67,6 +67,9 @@ def failed_seeds(program: list[str], line: str, seeds: range,
                 "--seeds", f"{seeds[0]}..{seeds[-1]}"],
                until=None if runs_all else FAILED_SEED)
     failures = {int(seed): what.strip() for seed, what in FAILED_SEED.findall(done.output)}
+    for seed, what in failures.items():
+        if any(what.startswith(f"abort: signal {number.value}:") for number in ENDED_FROM_OUTSIDE):
+            raise Trouble(f"steward sim {line} --seed {seed}: ended from outside ({what})")
     was_stopped = failures and not runs_all
     if not was_stopped and done.code != (1 if failures else 0):
         raise done.trouble(f"steward sim {line}: exit code {done.code}")
