@@ -6,10 +6,10 @@ foreach(program graph_tool impact links lists misses)
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py $<TARGET_FILE:steward>)
   set_tests_properties(graph.${name} PROPERTIES TIMEOUT 120 LABELS quick)
 endforeach()
-# The 900 random lists take most of the time of graph.lists, so CI runs only its other classes.
+# CI runs the classes of graph.lists that have neither random nor very large lists.
 add_test(NAME graph.fixed_lists
   COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/lists_test.py $<TARGET_FILE:steward>
-    Answers Mentions Comments FixedVersions Doubts Noise Products)
+    Answers Comments FixedVersions Doubts Noise Products)
 set_tests_properties(graph.fixed_lists graph.links graph.tool PROPERTIES TIMEOUT 600 LABELS ci)
 set_tests_properties(graph.lists graph.misses PROPERTIES TIMEOUT 600 LABELS soak)
 
