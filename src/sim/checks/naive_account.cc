@@ -15,6 +15,8 @@ namespace {
 constexpr std::uint64_t kMissing = ~std::uint64_t{0};
 constexpr std::uint64_t kUpdatesOfGate = 4096;
 constexpr std::uint64_t kLargestSegment = 65'536;
+// FLUSHALL writes this name, which stands for every key that has no later writer.
+constexpr const char* kEveryKey = "(every key)";
 
 std::optional<kv::Request> as_plain(BytesView payload) {
   kv::Request request;
@@ -40,9 +42,9 @@ std::set<Bytes> keys_of(const kv::Request& request, const std::set<Bytes>& names
 
 bool has_written(const kv::Command& command, const kv::Value& reply) {
   const Bytes& name = command.args(0);
-  if (name == "SET" || name == "PSETEX") return reply.has_simple();
+  if (name == "SET" || name == "PSETEX" || name == "FLUSHALL") return reply.has_simple();
   if (name == "INCR") return reply.has_integer();
-  if (name == "DELIFEQ") return reply.integer() == 1;
+  if (name == "DEL" || name == "DELIFEQ") return reply.integer() == 1;
   return name == "GETDEL" && reply.has_bulk();
 }
 
@@ -202,6 +204,10 @@ void NaiveAccount::note_writes(const Effect& effect, audit::Response& response) 
   for (const std::uint64_t told : members_.told_of(effect.steps, writers_)) {
     *response.add_read() = dependency(told);
   }
+  if (effect.writes.contains(kEveryKey)) {
+    writers_.clear();
+    members_ = {};
+  }
   for (const Bytes& key : effect.writes) {
     if (members_.note(effect.steps, key, updates_.size() - 1)) writers_[key] = updates_.size() - 1;
   }
@@ -214,19 +220,27 @@ void NaiveAccount::read_any(kv::Request request, audit::Response& response) {
   kv::Command& command = *request.mutable_commands(0);
   command.set_args(0, "MGET");
   response.set_service(store_->apply(request.SerializeAsString()));
-  std::set<std::uint64_t> writers;
-  for (const Bytes& key : command.args()) {
-    if (writers_.contains(key)) writers.insert(writers_.at(key));
+  kv::Response reply;
+  STEWARD_CHECK(reply.ParseFromString(response.service()));
+  std::set<Bytes> present;
+  std::set<Bytes> ordinary;  // A missing key is no alternative.
+  for (int i = 1; i < command.args_size(); ++i) {
+    const auto& values = reply.values(0).array().values();
+    (i <= values.size() && values[i - 1].has_bulk() ? present : ordinary).insert(command.args(i));
   }
-  for (const std::uint64_t update : writers) {
-    *(writers.size() > 1 ? response.add_read_any() : response.add_read()) = dependency(update);
+  if (const auto any = writers_of(present); any.size() > 1) {
+    for (const std::uint64_t update : any) *response.add_read_any() = dependency(update);
+  } else {
+    ordinary.merge(present);
   }
+  for (const std::uint64_t update : writers_of(ordinary)) *response.add_read() = dependency(update);
 }
 
 std::set<std::uint64_t> NaiveAccount::writers_of(const std::set<Bytes>& keys) const {
   std::set<std::uint64_t> read;
   for (const Bytes& key : keys) {
-    if (writers_.contains(key)) read.insert(writers_.at(key));
+    const auto writer = writers_.find(writers_.contains(key) ? key : kEveryKey);
+    if (writer != writers_.end()) read.insert(writer->second);
   }
   return read;
 }
@@ -246,7 +260,7 @@ NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
     const bool has_condition = command.args(0) == "SET" && command.args_size() > 3;
     if (has_condition) effect.reads.insert(command.args(1));
     if (i < response.values_size() && has_written(command, response.values(i))) {
-      effect.writes.insert(command.args(1));
+      effect.writes.insert(command.args(0) == "FLUSHALL" ? kEveryKey : command.args(1));
     }
   }
   if (collections_ != nullptr) effect.steps = collections_->steps();

@@ -4,6 +4,7 @@
 
 #include "service/kv/kv_store.h"
 #include "sim/testing/clusters.h"
+#include "sim/world.h"
 
 namespace steward::sim {
 namespace {
@@ -34,6 +35,28 @@ TEST(Reference, AdvancesTimeInOneStepForEachReport) {
     reference.report_clock(1, report, test_cluster(3, 4), *keys);
   }
   EXPECT_EQ(times, (std::vector<UnixMs>{0, 100, 100, 300}));
+}
+
+// A graph can start while an operator empties the store for a restore.
+TEST(Reference, AgreesWithTheServersOnUntrackedDeletions) {
+  ClusterConfig config = test_cluster(1, 3, LocalProtocol::kPaxos);
+  config.accountability.enabled = true;
+  WorldOptions options;
+  options.workload.think = 100ms;
+  options.workload.as_gateway = options.workload.reads_counters = true;
+  using Words = std::vector<Bytes>;
+  for (const Words& deletion : {Words{"DEL", "c0"}, Words{"FLUSHALL"}}) {
+    const auto world = World::make(config, options).value();
+    for (const Words& words : {Words{"SET", "c0", "1"}, deletion}) {
+      kv::Request request;
+      request.add_commands()->mutable_args()->Add(words.begin(), words.end());
+      world->clients(0).submit(request.SerializeAsString(), [](const Result<Bytes>&) {});
+      ASSERT_TRUE(world->settle(10s));
+    }
+    world->start_clients();
+    world->run_for(1s);
+    EXPECT_GT(world->clients(0).update_latencies().size(), 10U);
+  }
 }
 
 }  // namespace
