@@ -271,7 +271,8 @@ bool CoreGroup::has_conflicting_votes(const State& state) const {
 
 // Once the faults end, the correct peers must catch up and order a further batch by themselves.
 void CoreGroup::check_recovery(State state) {
-  const unsigned faulty = bounds_.two_faced ? 1U << *bounds_.two_faced | 1U << (places_ - 1) : 0;
+  const unsigned last_place = (1U << places_) / 2;
+  const unsigned faulty = bounds_.two_faced ? 1U << *bounds_.two_faced | last_place : 0;
   const auto& loss = host(state, 0).loss;
   const Sequence target = std::max(bounds_.sequences + 1, loss ? loss->stable : 0);
   if (bounds_.among_sites) state = give(state, everybody_, {kSkippedLinksInput});
