@@ -6,6 +6,7 @@ lead to each feature, and forces those of both in a sweep that can have them.
 
 import random
 from collections import Counter, defaultdict
+from dataclasses import replace
 
 from checks.seed_coverage import Coverage, Pair, cost_of
 from checks.seed_runs import Outcome, Run
@@ -28,10 +29,19 @@ class Search:
         self._impossible[sweep].add(draw)
 
     def like(self, model: Run) -> Run:
-        """Returns a new run with most of the draws of one that used to reach a probe."""
-        usual = self._coverage.passed.get(model, Outcome()).draws
-        kept = {draw for draw in usual if self._random.random() < 0.75}
-        return self._run(model.sweep, kept.union(model.draws))
+        """Returns a run that resembles one that used to reach a probe. It drops a few forced
+        draws, or they would pile up from one search to the next."""
+        passed = self._coverage.passed
+        forced = {draw for draw in model.draws if self._random.random() < 0.9}
+        known = sorted({draw for run in passed if run.sweep == model.sweep
+                        for draw in passed[run].draws})
+        if known and self._random.random() < 0.5:
+            # The same seed keeps the faults and the attacks, and a further draw shifts their timing.
+            shifted = self._run(model.sweep, forced.union(self._random.choices(known, k=2)))
+            if (run := replace(shifted, seed=model.seed)) not in passed:
+                return run
+        usual = [draw for draw in passed.get(model, Outcome()).draws if self._random.random() < 0.5]
+        return self._run(model.sweep, forced.union(usual))
 
     def for_pairs(self) -> list[Run]:
         """Returns one run for each group of missing pairs that share a feature."""
