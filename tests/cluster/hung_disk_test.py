@@ -32,6 +32,7 @@ class HungDiskCase(UnitCase):
         self.library = self.directory / "hanging_calls.so"
         self.hung_disk = self.directory / "hung-disk"
         self.hung_log = self.directory / "hung-log"
+        self.addCleanup(self.hung_disk.unlink, missing_ok=True)
         subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", self.library],
                        input=HANGING_CALLS, text=True, check=True)
 
