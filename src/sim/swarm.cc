@@ -54,11 +54,7 @@ class MechanismDraw {
     if (options_.world.service) return draw_epoch_recovery();
     run_.world.workload.as_gateway = chosen("packs, and reads from few servers", 2);
     run_.world.workload.reads_counters = chosen("reads of data that changes", 2);
-    if (run_.world.bad_clients == 0 && chosen("a bad client", 6)) {
-      run_.world.bad_clients = 1;
-      run_.world.bad_client_pause = random_.between(100ms, 400ms);
-    }
-    if (chosen_large("a bad client writes large values", 8)) draw_heavy_client();
+    draw_bad_clients();
     draw_raise();
     if (options_.faults.storms && options_.faults.lost_disks) draw_recovery();
     draw_sessions();
@@ -310,6 +306,14 @@ class MechanismDraw {
     const Duration end = random_.between(start, options_.duration);
     run_.episodes.push_back({stop - part / 2, stop, false, CutSite{(site + 1) % sites, true}});
     run_.episodes.push_back({stop, end, false, CutSite{(site + 2) % sites, true}});
+  }
+
+  void draw_bad_clients() {
+    if (run_.world.bad_clients == 0 && chosen("a bad client", 6)) {
+      run_.world.bad_clients = 1;
+      run_.world.bad_client_pause = random_.between(100ms, 400ms);
+    }
+    if (chosen_large("a bad client writes large values", 8)) draw_heavy_client();
   }
 
   void draw_heavy_client() {
