@@ -7,10 +7,7 @@
 #include "common/log.h"
 #include "common/wall_clock.h"
 #include "crypto/secret.h"
-#include "protocol/epochs/disabled_clients.h"
-#include "server/runtime/agreed_settings.h"
 #include "server/runtime/counters.h"
-#include "server/verify/chain_offer.h"
 #include "wire/schema.h"
 
 namespace steward::runtime {
@@ -134,23 +131,6 @@ Status ServerHost::open() {
 }
 
 Status ServerHost::open_links() {
-  net::LinksOptions links_options;
-  links_options.self = options_.self;
-  links_options.listen = options_.listen;
-  links_options.seed = options_.seed;
-  links_options.config = options_.config;
-  links_options.directory = options_.directory;
-  // After a change all servers take their settings from the chain.
-  if (domain_.epoch_id.empty()) {
-    links_options.settings = settings_to_compare(options_.config, domain_.cluster_id);
-  }
-  links_options.has_peers =
-      !options_.chain || options_.chain->current().has_member(options_.signer->public_key());
-  if (options_.chain) {
-    links_options.unknown_guests = net::UnknownGuestLimits{
-        .frame_bytes = verify::kMaxOfferBytes,
-        .disabled_clients = epochs::disabled_clients(options_.chain->current())};
-  }
   net::LinksCallbacks callbacks;
   callbacks.on_server_frame = [this](ServerId from, Bytes frame) {
     on_server_frame(from, std::move(frame));
@@ -171,7 +151,7 @@ Status ServerHost::open_links() {
     on_answer(member, std::move(frame));
   };
   callbacks.on_refused = [this](ServerId by) { loop_.post([this, by] { on_refused(by); }); };
-  auto links = net::Links::start(std::move(links_options), std::move(callbacks));
+  auto links = net::Links::start(links_options_of(options_, domain_), std::move(callbacks));
   if (!links) return links.error();
   links_ = std::move(*links);
   return {};
@@ -193,19 +173,26 @@ ServerHost::~ServerHost() {
 bool ServerHost::stop_unless_stuck() {
   for (Duration stuck{0}; !loop_.stop_within(kStopPoll);) {
     stuck = watch_.stuck().step > Duration(0) ? stuck + kStopPoll : Duration(0);
-    if (stuck > (has_saved_steps_ ? Duration(0) : kPatienceWithDisk)) return false;
+    if (stuck > (has_saved_steps() ? Duration(0) : kPatienceWithDisk)) return false;
   }
-  has_saved_steps_ = false;
   // Nothing watches the destructor, so the last sync is here. A full queue would block write().
-  const auto is_patient = [this] { return watch_.stuck().other <= kPatienceAtStop; };
-  while (!writing_.is_idle() && is_patient()) std::this_thread::sleep_for(1ms);
-  if (!failed_ && writing_.is_idle()) write(true, {});
+  if (!wait_for_writes()) return false;
+  if (!failed_) write(true, {});
+  if (!wait_for_writes()) return false;
   while (!signing_.stop_within(kStopPoll) || !verifying_.stop_within(kStopPoll) ||
-         !verifying_clients_.stop_within(kStopPoll) || !writing_.is_idle()) {
-    if (!is_patient()) return false;
+         !verifying_clients_.stop_within(kStopPoll)) {
+    if (watch_.stuck().other > kPatienceAtStop) return false;
+  }
+  return wait_for_writes() && watch_.stuck().other == Duration(0);
+}
+
+// Other stuck work does not shorten this wait, so a healthy disk always gets the last sync.
+bool ServerHost::wait_for_writes() const {
+  while (!writing_.is_idle()) {
+    if (watch_.stuck().disk > kPatienceAtStop) return false;
     std::this_thread::sleep_for(1ms);
   }
-  return watch_.stuck().other == Duration(0);
+  return true;
 }
 
 // --- work that does not finish
@@ -230,20 +217,16 @@ bool ServerHost::answer_if_stuck(net::ClientConnectionId connection,
   return true;
 }
 
+// The write timer cannot fire in a stuck step, and clients may have had answers from unwritten
+// ones.
 void ServerHost::on_stuck(const StuckWatch::Stuck& stuck) {
-  constexpr Duration kLimit = StuckWatch::limit_of(wire::WORK_STEP);
-  if (stuck.step <= kLimit) has_saved_steps_ = false;
-  if (stuck.step == kLimit) signing_.post([this] { save_finished_steps(); });
-  if (options_.on_stuck) options_.on_stuck(stuck);
-}
-
-// The write timer cannot fire now, and clients may have had answers from the unwritten steps.
-void ServerHost::save_finished_steps() {
-  const std::lock_guard lock(unwritten_mutex_);
-  writer_.enqueue(std::exchange(unwritten_, {}), true, [this](const Status& status) {
+  const auto check = [this](const Status& status) {
     if (!status) fail(status.error());
-    has_saved_steps_ = status.ok();
-  });
+  };
+  if (stuck.step == StuckWatch::limit_of(wire::WORK_STEP)) {
+    signing_.post([this, check] { writer_.save(check); });
+  }
+  if (options_.on_stuck) options_.on_stuck(stuck);
 }
 
 // --- in
@@ -508,13 +491,10 @@ void ServerHost::store(step::Output& output, std::vector<step::Outgoing> promise
     };
   }
   if (output.write.empty() && promises.empty() && !then) return;
-  std::unique_lock lock(unwritten_mutex_);
-  const bool waits = !unwritten_.empty();
-  storage::merge(unwritten_, std::move(output.write));
-  lock.unlock();
+  const bool is_first = writer_.hold(std::move(output.write));
   if (output.sync || !promises.empty() || then) {
     write(output.sync, std::move(promises), std::move(then));
-  } else if (!waits) {
+  } else if (is_first) {
     loop_.set_timer(kWriteTimer, kLongestUnwritten);
   }
 }
@@ -529,8 +509,7 @@ void ServerHost::write(bool sync, std::vector<step::Outgoing> promises,
     transmit(std::move(promises));
     if (then) then();
   };
-  const std::lock_guard lock(unwritten_mutex_);
-  writer_.enqueue(std::exchange(unwritten_, {}), sync, std::move(done));
+  writer_.write(sync, std::move(done));
 }
 
 void ServerHost::run_job(site::SigningJob job) {

@@ -102,6 +102,7 @@ StuckWatch::Stuck StuckWatch::stuck() const {
   const std::lock_guard lock(mutex_);
   for (const auto& [work, task, lasted] : watched_) {
     if (lasted < limit_of(work.kind) || work.running_task() != task) continue;
+    if (work.kind == wire::WORK_DISK) found.disk = lasted;
     if (work.kind == wire::WORK_STEP) {
       found.step = lasted;
     } else if (lasted > found.other) {

@@ -38,6 +38,7 @@ class StuckWatch {
     Duration step{0};
     Duration other{0};  // This is the longest of all other tasks, and `kind` is its kind.
     wire::WorkKind kind = wire::WORK_STEP;
+    Duration disk{0};  // A write counts here as well, even if another task has lasted longer.
 
     bool operator==(const Stuck&) const = default;
   };

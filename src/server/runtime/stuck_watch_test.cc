@@ -68,7 +68,8 @@ TEST_F(StuckWatchTest, TheEndOfTheStepCountsAtOnceAndIsToldOnce) {
 TEST_F(StuckWatchTest, AHungWriteMarksTheCurrentStatusUntilItEnds) {
   write_ = 1;
   pass(5s + StuckWatch::kTick);
-  EXPECT_EQ(told_, (std::vector<StuckWatch::Stuck>{{.other = 5s, .kind = wire::WORK_DISK}}));
+  EXPECT_EQ(told_,
+            (std::vector<StuckWatch::Stuck>{{.other = 5s, .kind = wire::WORK_DISK, .disk = 5s}}));
   EXPECT_FALSE(watch_.status()) << "the protocol thread still answers";
   EXPECT_EQ(current_status().silent(), "is stuck in a write to its disk");
   EXPECT_EQ(current_status().stuck_work().lasted_us(), 5'000'000U);
@@ -92,6 +93,17 @@ TEST_F(StuckWatchTest, WorkThatWaitsForAHungWriteDoesNotHideIt) {
   const wire::StatusReply status = watch_.status().value();
   EXPECT_GT(status.stuck_us(), 0U);
   EXPECT_EQ(status.stuck_work().kind(), wire::WORK_DISK);
+}
+
+TEST_F(StuckWatchTest, TheDiskIsJudgedApartFromOlderWork) {
+  job_ = 1;
+  pass(60s);
+  write_ = 1;
+  pass(1s);
+  EXPECT_EQ(watch_.stuck().disk, 0s);
+  pass(5s + StuckWatch::kTick);
+  EXPECT_EQ(watch_.stuck().disk, 6s);
+  EXPECT_EQ(watch_.stuck().kind, wire::WORK_SIGNING);
 }
 
 }  // namespace
