@@ -1,7 +1,7 @@
 # A trusted node uses this part, and must not link a service.
 steward_library(process_without_service
   SOURCES chain_file.cc cluster_keys.cc command_line.cc daemon.cc exit_code.cc installed.cc
-    monitoring.cc options.cc output.cc own_client.cc own_server.cc server_setup.cc
+    monitoring.cc options.cc output.cc own_client.cc own_server.cc server_setup.cc stop_deadline.cc
     server_names.cc supervised_server.cc supervisor.cc unlock.cc
   DEPS steward_runtime steward_storage steward_config CLI11::CLI11 PkgConfig::libsystemd
     steward_monitor steward_connect

@@ -20,6 +20,7 @@
 #include "process/options.h"
 #include "process/own_server.h"
 #include "process/server_names.h"
+#include "process/stop_deadline.h"
 #include "process/store_kind.h"
 #include "process/supervised_server.h"
 #include "protocol/epochs/recovery_setting.h"
@@ -39,16 +40,8 @@ namespace {
 // A disk that damages everything must not make the server spin.
 constexpr Duration kShortestRun = 1s;
 constexpr Duration kLongestLastMessage = 2s;
-constexpr Duration kLongestClose = 60s;
-
-// Writing to the log and closing the store can hang with the disk, and nothing else watches them.
-void exit_at_the_latest(Duration limit, int code) {
-  std::thread([limit, code] {
-    std::this_thread::sleep_for(limit);
-    std::_Exit(code);
-  }).detach();
-}
-
+// Opening or closing the store and writing to the log can hang, and nothing else watches them.
+constexpr Duration kLongestStop = 60s;
 constexpr Duration kInvitationPause = 1s;
 
 Status check_role(const std::string& server, bool is_trusted_node, const Role& role) {
@@ -330,7 +323,7 @@ class Process {
     supervisor_.pages().announce_stop(monitor::Pages::Clock::now());
     while (!told_to_stop && !(*host)->stop_unless_stuck()) told_to_stop = wait_for_stop_signal(1s);
     if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
-    if (told_to_stop && flags_.may_end_process) exit_at_the_latest(kLongestClose, kExitError);
+    if (told_to_stop && flags_.may_end_process) exit_at_the_latest(kLongestStop, kExitError);
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
@@ -544,6 +537,7 @@ void add_server_options(Verb verb, ServerFlags& flags) {
 int run_host(const ServerFlags& flags, const Role& role) {
   outlive_signals();
   block_stop_signals();
+  if (flags.may_end_process) exit_after_unheard_stop_signal(kLongestStop, kExitError);
   // All runs share these, so that none asks for a passphrase again or meets an edited cluster file.
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());

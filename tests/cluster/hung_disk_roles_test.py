@@ -65,5 +65,27 @@ class EndOfARun(HungDiskCase):
         self.assertEqual(unit.stop(), 1)
 
 
+class StopSignal(HungDiskCase):
+    local = "pbft"
+
+    def test_a_disk_that_returns_during_the_stop_gets_the_last_sync(self):
+        unit, _ = self.restart_as_unit(0, 0)
+        self.hung_disk.touch()
+        unit.process.terminate()
+        wait_for("it warns", lambda: STUCK in "\n".join(unit.journal))
+        self.hung_disk.unlink()
+        self.assertEqual(unit.wait(), 0)
+
+    def test_it_ends_a_server_that_hangs_in_opening_its_store(self):
+        self.hung_disk.touch()
+        unit, _ = self.restart_as_unit(0, 0, status=".")
+        self.assertEqual(unit.stop(), 1)
+
+    def test_it_ends_a_server_that_hangs_in_closing_its_store(self):
+        unit, _ = self.restart_as_unit(0, 0)
+        self.hung_close.touch()
+        self.assertEqual(unit.stop(), 1)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -11,7 +11,8 @@ from demolib.cluster import free_ports
 from monitored_case import fetch
 from systemd_test import UnitCase
 
-# Syncs, or writes to standard error, do not return while the file that a variable names exists.
+# Syncs, closes of files, or writes to standard error do not return while the file that a variable
+# names exists.
 HANGING_CALLS = r"""
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -19,6 +20,7 @@ HANGING_CALLS = r"""
 static void hang(const char* variable) { while (access(getenv(variable), F_OK) == 0) usleep(50000); }
 int fsync(int fd) { hang("HUNG_DISK"); return syscall(SYS_fsync, fd); }
 int fdatasync(int fd) { hang("HUNG_DISK"); return syscall(SYS_fdatasync, fd); }
+int close(int fd) { if (lseek(fd, 0, SEEK_CUR) > 0) hang("HUNG_CLOSE"); return syscall(SYS_close, fd); }
 ssize_t write(int fd, const void* bytes, size_t size) {
   if (fd == 2) hang("HUNG_LOG");
   return syscall(SYS_write, fd, bytes, size);
@@ -32,11 +34,13 @@ class HungDiskCase(UnitCase):
         self.library = self.directory / "hanging_calls.so"
         self.hung_disk = self.directory / "hung-disk"
         self.hung_log = self.directory / "hung-log"
-        self.addCleanup(self.hung_disk.unlink, missing_ok=True)
+        self.hung_close = self.directory / "hung-close"
+        for mark in (self.hung_disk, self.hung_close):
+            self.addCleanup(mark.unlink, missing_ok=True)
         subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", self.library],
                        input=HANGING_CALLS, text=True, check=True)
 
-    def restart_as_unit(self, site, number):
+    def restart_as_unit(self, site, number, status="^ready"):
         """Returns the unit of a server whose disk can hang, and its HTTP port."""
         cluster, port = self.cluster, free_ports(1)[0]
         cluster.stop_server(site, number)
@@ -47,8 +51,9 @@ class HungDiskCase(UnitCase):
             cluster.folder(f"server-{site}-{number}"), "--data", cluster.data(site, number),
             f"--http={port}", STEWARD_WATCHDOG_SEC="1", LD_PRELOAD=str(self.library),
             HUNG_DISK=str(self.hung_disk), HUNG_LOG=str(self.hung_log),
+            HUNG_CLOSE=str(self.hung_close),
             ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
-        unit.wait_status("^ready")
+        unit.wait_status(status)
         return unit, port
 
     def write_until(self, what, condition):
