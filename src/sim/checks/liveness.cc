@@ -226,7 +226,7 @@ void demand_share_recovery(World& world, ServerId server, Duration bound) {
   demand_shares(world, {}, bound);
 }
 
-bool demand_missed_shares(World& world, Duration bound) {
+void demand_missed_shares(World& world, Duration bound) {
   bool has_victim = false;
   for (const auto& [id, machine] : world.machines()) {
     const ServerId next{id.site, (id.server + 1) % world.config().sites[id.site].members()};
@@ -245,9 +245,9 @@ bool demand_missed_shares(World& world, Duration bound) {
     if (is_integrated && machine->is_corrupt()) world.inject(Crash{id});
   }
   world.run_for(renewal);  // Until a server has caught up, it takes its old share for current.
-  if (!demand_shares(world, {}, bound)) return false;
+  if (!demand_shares(world, {}, bound)) return;
   if (is_integrated) world.heal();
-  return world.settle(bound);
+  world.settle(bound);
 }
 
 void demand_catching_up(World& world, ServerId server, Duration bound) {

@@ -44,9 +44,9 @@ void demand_share_recovery(World& world, ServerId server, Duration bound);
 
 // Stops the servers of a cluster at rest to which Byzantine peers may send wrong deals, for as long
 // as a renewal takes, so that they can complain only after their site has used those deals. Under
-// the Steward protocol, the Byzantine servers are then stopped too. Returns false, with a
-// violation, if they get no share or the cluster does not come to rest in time.
-bool demand_missed_shares(World& world, Duration bound);
+// the Steward protocol, the Byzantine servers are then stopped too. It reports a violation
+// if they get no share or the cluster does not come to rest in time.
+void demand_missed_shares(World& world, Duration bound);
 
 // Gives the operator a fixed time to reach this epoch. Otherwise the phase misses its premise.
 void run_until_epoch(World& world, std::uint32_t epoch);

@@ -69,15 +69,15 @@ bool damage_all_holders(const World& world, SiteId site, Random& random) {
 
 }  // namespace
 
-bool demand_repair_after_change(World& world, Random random, Duration bound) {
+void demand_repair_after_change(World& world, Random random, Duration bound) {
   submit_for_each_victim(world, "SET", Bytes(kVictimBytes, 'v'));
-  if (!world.settle(bound)) return false;
+  if (!world.settle(bound)) return;
   const std::uint32_t epoch = world.chain().current().number;
   world.reconfigurer().resume();
   world.reconfigurer().draw_changes(true);
   run_until_epoch(world, epoch + 1);
   world.reconfigurer().stop();
-  if (!world.settle(bound)) return false;
+  if (!world.settle(bound)) return;
   world.run_for(kTimeToFlush);
 
   const std::size_t sites = world.chain().current().config.sites.size();
@@ -94,7 +94,7 @@ bool demand_repair_after_change(World& world, Random random, Duration bound) {
     world.miss_premise();
   }
   if (random.below(4) != 0) submit_for_each_victim(world, "GET", {});
-  return world.settle(bound);
+  world.settle(bound);
 }
 
 }  // namespace steward::sim

@@ -74,8 +74,8 @@ bool demand_votes_in(World& world, SiteId site, Duration bound) {
   return true;
 }
 
-bool demand_vote_of_site(World& world, SiteId site, Duration bound) {
-  if (!demand_votes_in(world, site, bound) || !world.settle(bound)) return false;
+void demand_vote_of_site(World& world, SiteId site, Duration bound) {
+  if (!demand_votes_in(world, site, bound) || !world.settle(bound)) return;
   probe<"lost site is needed for a quorum">();
   std::set<ServerId> outside;
   const auto sites = static_cast<SiteId>(world.config().sites.size());
@@ -89,9 +89,9 @@ bool demand_vote_of_site(World& world, SiteId site, Duration bound) {
     for (const ServerId id : world.cluster().servers_of(other)) outside.insert(id);
   }
   world.start_clients();
-  if (!demand_progress(world, outside, {kLoadOnBareQuorum, bound, bound})) return false;
+  if (!demand_progress(world, outside, {kLoadOnBareQuorum, bound, bound})) return;
   world.heal();
-  return world.settle(bound);
+  world.settle(bound);
 }
 
 }  // namespace steward::sim

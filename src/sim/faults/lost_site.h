@@ -29,6 +29,6 @@ class Readmitter {
 bool demand_votes_in(World& world, SiteId site, Duration bound);
 
 // The site must then also form a quorum that serves its clients while F other sites are cut off.
-bool demand_vote_of_site(World& world, SiteId site, Duration bound);
+void demand_vote_of_site(World& world, SiteId site, Duration bound);
 
 }  // namespace steward::sim

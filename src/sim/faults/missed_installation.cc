@@ -48,12 +48,12 @@ void withhold_wide_state(World& world, ServerId server) {
 
 }  // namespace
 
-bool demand_vote_after_installation(World& world, ServerId lagging, Duration bound) {
+void demand_vote_after_installation(World& world, ServerId lagging, Duration bound) {
   world.run_for(kUntilUsersHaveStopped);
   const auto sites = static_cast<SiteId>(world.config().sites.size());
   // A server that still recovers counts among the f.
   for (SiteId site = 0; site < sites; ++site) {
-    if (!demand_votes_in(world, site, bound)) return false;
+    if (!demand_votes_in(world, site, bound)) return;
   }
   const auto servers = static_cast<ServerIndex>(world.config().sites[lagging.site].members());
   const ServerId failing{lagging.site, (lagging.server + 1) % servers};
@@ -68,10 +68,10 @@ bool demand_vote_after_installation(World& world, ServerId lagging, Duration bou
   world.inject(Restart{lagging});
   withhold_wide_state(world, lagging);
   const Duration allowed = progress_bound(world.config(), world.now() - begun);
-  if (!demand_progress(world, {failing}, {kLoadAfterInstallation, allowed, allowed})) return false;
+  if (!demand_progress(world, {failing}, {kLoadAfterInstallation, allowed, allowed})) return;
   world.stop_clients();
   world.heal();
-  return world.settle(bound);
+  world.settle(bound);
 }
 
 }  // namespace steward::sim

@@ -7,8 +7,8 @@
 
 namespace steward::sim {
 
-// Does that to a cluster at rest. Returns false, with a violation, if the remaining servers do not
+// Does that to a cluster at rest. It reports a violation if the remaining servers do not
 // serve their clients or if the cluster does not come to rest again.
-bool demand_vote_after_installation(World& world, ServerId lagging, Duration bound);
+void demand_vote_after_installation(World& world, ServerId lagging, Duration bound);
 
 }  // namespace steward::sim
