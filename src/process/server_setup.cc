@@ -322,8 +322,10 @@ class Process {
     if (endpoint_) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
     supervisor_.pages().announce_stop(monitor::Pages::Clock::now());
     while (!told_to_stop && !(*host)->stop_unless_stuck()) told_to_stop = wait_for_stop_signal(1s);
-    if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
-    if (told_to_stop && flags_.may_end_process) exit_at_the_latest(kLongestStop, kExitError);
+    if (told_to_stop) {
+      limit_stop();
+      if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
+    }
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
@@ -351,6 +353,10 @@ class Process {
     if (!failure_) return is_removed ? static_cast<int>(flags_.removed_exit_code) : kExitOk;
     say_exit_reason(failure_->message);
     return exit_code_after(failure_->code, kExitError);
+  }
+
+  void limit_stop() const {
+    if (flags_.may_end_process) exit_at_the_latest(kLongestStop, kExitError);
   }
 
   // A thread cannot be ended inside a task, and no destructor may run beside it. An exit without
@@ -410,7 +416,10 @@ class Process {
     if (!store) return store.error();
     const auto has_seat = find_seat(**store, start_conditions_, own_);
     if (!has_seat) return has_seat.error();
-    if (!*has_seat) return Host();
+    if (!*has_seat) {
+      limit_stop();
+      return Host();
+    }
     supervisor_.describe(subject_of(own_));
     if (Status fits = check_self(flags_, own_, role_); !fits) return fits.error();
     // Before the first seat, no other thread writes to the log.

@@ -29,7 +29,6 @@ constexpr step::TimerId kTrialTimer = 5;
 constexpr Duration kPublishInterval = 1s;
 constexpr Duration kTrialInterval = 10s;
 constexpr Duration kStopPoll = 100ms;
-constexpr Duration kPatienceWithDisk = 2s;
 constexpr Duration kPatienceAtStop = 10s;
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
@@ -171,13 +170,15 @@ ServerHost::~ServerHost() {
 }
 
 bool ServerHost::stop_unless_stuck() {
-  for (Duration stuck{0}; !loop_.stop_within(kStopPoll);) {
-    stuck = watch_.stuck().step > Duration(0) ? stuck + kStopPoll : Duration(0);
-    if (stuck > (has_saved_steps() ? Duration(0) : kPatienceWithDisk)) return false;
+  while (!loop_.stop_within(kStopPoll)) {
+    if (watch_.stuck().step == Duration(0)) continue;
+    if (wait_for_writes() && !has_saved_steps()) save_finished_steps();
+    wait_for_writes();
+    return false;
   }
   // Nothing watches the destructor, so the last sync is here. A full queue would block write().
   if (!wait_for_writes()) return false;
-  if (!failed_) write(true, {});
+  write(true, {});
   if (!wait_for_writes()) return false;
   while (!signing_.stop_within(kStopPoll) || !verifying_.stop_within(kStopPoll) ||
          !verifying_clients_.stop_within(kStopPoll)) {
@@ -217,16 +218,18 @@ bool ServerHost::answer_if_stuck(net::ClientConnectionId connection,
   return true;
 }
 
-// The write timer cannot fire in a stuck step, and clients may have had answers from unwritten
-// ones.
 void ServerHost::on_stuck(const StuckWatch::Stuck& stuck) {
-  const auto check = [this](const Status& status) {
-    if (!status) fail(status.error());
-  };
   if (stuck.step == StuckWatch::limit_of(wire::WORK_STEP)) {
-    signing_.post([this, check] { writer_.save(check); });
+    signing_.post([this] { save_finished_steps(); });
   }
   if (options_.on_stuck) options_.on_stuck(stuck);
+}
+
+// The write timer cannot fire now, and clients may have had answers from the unwritten steps.
+void ServerHost::save_finished_steps() {
+  writer_.save([this](const Status& status) {
+    if (!status) fail(status.error());
+  });
 }
 
 // --- in

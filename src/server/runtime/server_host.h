@@ -69,6 +69,7 @@ class ServerHost {
   bool answer_if_stuck(net::ClientConnectionId connection, const wire::StatusRequest& request);
   void on_stuck(const StuckWatch::Stuck& stuck);
   void try_disk_and_network();
+  void save_finished_steps();
   bool wait_for_writes() const;  // It returns false if the disk hangs.
 
   void on_refused(ServerId by);                    // protocol thread
