@@ -547,12 +547,13 @@ void Client::connected(ServerIndex server, Output& out) {
   const bool reads_wait = !floor_.sequence() && !requests_.empty();
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
   for (auto& [id, request] : requests_) {
+    const bool owes_result = !request.answers.empty() && !request.answers.contains(server);
     if (request.is_query) {
       if (!reads_wait && options_.trust.answers(server))
         out.sends.push_back({{server}, query_message(id, request)});
     } else if (request.signed_message && request.sent_to.empty()) {
       send_update(id, request, out);
-    } else if (request.signed_message && (needed || request.patience == 0)) {
+    } else if (request.signed_message && (needed || owes_result || request.patience == 0)) {
       // It may have executed it already, and had nobody to tell.
       note_sent(request, server);
       out.sends.push_back({{server}, *request.signed_message, id});

@@ -167,6 +167,22 @@ TEST_F(BackedOffClient, AFalseRefusalDoesNotEndAnUpdateThatCanMoveToAnotherSessi
   EXPECT_EQ(out_.to_sign.size(), 2U);
 }
 
+TEST_F(BackedOffClient, AsksAServerThatReconnectsOnceAnotherHasSentTheResult) {
+  const auto copies_after_reconnecting = [this](ServerIndex server) {
+    client_.disconnected(server, out_);
+    carry_out();
+    copies_.clear();
+    client_.connected(server, out_);
+    carry_out();
+    return copies_during(0s);
+  };
+  first_ = submit(kLarge);
+  EXPECT_EQ(copies_after_reconnecting(2), ServerList{});
+  reply(3, first_);
+  EXPECT_EQ(copies_after_reconnecting(2), ServerList{2});
+  EXPECT_EQ(copies_after_reconnecting(3), ServerList{});
+}
+
 TEST_F(BackedOffClient, AsksThoseThatMayHaveTheResultBeforeItGivesUp) {
   first_ = submit(kLarge);
   ASSERT_EQ(copies_during(0s), ServerList{1});
