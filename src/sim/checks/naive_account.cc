@@ -42,10 +42,19 @@ std::set<Bytes> keys_of(const kv::Request& request, const std::set<Bytes>& names
 
 bool has_written(const kv::Command& command, const kv::Value& reply) {
   const Bytes& name = command.args(0);
-  if (name == "SET" || name == "PSETEX" || name == "FLUSHALL") return reply.has_simple();
+  if (name == "SET" || name == "MSET" || name == "PSETEX") return reply.has_simple();
+  if (name == "FLUSHALL") return reply.has_simple();
   if (name == "INCR") return reply.has_integer();
   if (name == "DEL" || name == "DELIFEQ") return reply.integer() == 1;
   return name == "GETDEL" && reply.has_bulk();
+}
+
+std::set<Bytes> keys_written_by(const kv::Command& command) {
+  if (command.args(0) == "FLUSHALL") return {kEveryKey};
+  if (command.args(0) != "MSET") return {command.args(1)};
+  std::set<Bytes> keys;
+  for (int i = 1; i < command.args_size(); i += 2) keys.insert(command.args(i));
+  return keys;
 }
 
 }  // namespace
@@ -260,7 +269,7 @@ NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
     const bool has_condition = command.args(0) == "SET" && command.args_size() > 3;
     if (has_condition) effect.reads.insert(command.args(1));
     if (i < response.values_size() && has_written(command, response.values(i))) {
-      effect.writes.insert(command.args(0) == "FLUSHALL" ? kEveryKey : command.args(1));
+      effect.writes.merge(keys_written_by(command));
     }
   }
   if (collections_ != nullptr) effect.steps = collections_->steps();
