@@ -84,6 +84,7 @@ void pass_doubts_on(const step::layout::Stored& stored, bool has_witnessed,
                                    stored.quarantine->reason() != wire::QUARANTINE_NONE;
   if (is_sure && has_witnessed && !stays_in_quarantine) step::layout::put_own_life({}, batch);
   if (is_sure && !has_witnessed) probe<"store that has witnessed no change stays in doubt">();
+  if (stays_in_quarantine) probe<"store enters a new epoch in quarantine">();
   if (stored.start) {
     wire::StartRecord record;
     record.set_reason(stored.start->reason());
