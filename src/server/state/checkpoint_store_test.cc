@@ -38,6 +38,21 @@ TEST(CheckpointStore, StoresTheLastWideCheckpoint) {
   EXPECT_EQ(server.on_disk().wide.marker.sequence(), 8U);
 }
 
+TEST(CheckpointStore, InVersion0StoresTheWideCheckpointForASiteThatLags) {
+  testing::StoredState server({0, 0});
+  const auto keys = std::make_shared<crypto::KeyDirectory>(*server.keys.directory);
+  keys->rules = 0;
+  Execution execution(std::make_unique<testing::Notebook>(), server.snapshots.pages(), keys);
+  CheckpointStore checkpoints(server.config, {}, execution, server.snapshots, server.forks,
+                              server.box);
+  for (Sequence next = 1; next <= 8; ++next) execution.execute(next, wire::make_batch({}));
+  execution.checkpoint();
+  checkpoints.keep_wide();
+  checkpoints.take(128, {}, false);
+  checkpoints.store_wide(/*another_site_lags=*/true);
+  EXPECT_EQ(server.on_disk().wide.marker.sequence(), 8U);
+}
+
 TEST(CheckpointStore, GivesOlderCheckpointsAfterARestartWhileTheyAreNeeded) {
   ClusterConfig config = site::testing::cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kPaxos);
   config.ordering.checkpoint_interval = 4;
