@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "client/query_ids.h"
 #include "client/timers.h"
 #include "common/probe.h"
 #include "wire/sessions.h"
@@ -13,7 +14,6 @@ namespace steward::client {
 namespace {
 
 constexpr std::uint32_t kMaxDoublings = 3;   // of T0
-constexpr std::uint32_t kQueryAttempts = 2;  // before a read is ordered
 constexpr std::uint32_t kProbeAttempts = 4;  // before updates go without their answers
 constexpr std::uint32_t kMaxPatience = 1 << kMaxDoublings;
 
@@ -21,11 +21,6 @@ constexpr std::uint32_t kMaxPatience = 1 << kMaxDoublings;
 constexpr std::size_t kLightBytes = 4 << 10;
 constexpr std::size_t kLightLoadBytes = 64 << 10;
 constexpr std::size_t kBytesInT0 = 512 << 10;  // that a slow cluster is thought to order
-
-// A query's id names its attempt too, so that an answer to the first is not taken for the second's.
-constexpr std::uint64_t query_id(RequestId request, std::uint32_t attempt) {
-  return request * kQueryAttempts + attempt;
-}
 
 bool is_anothers(const wire::Reply& reply, const Options& options) {
   return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
@@ -546,14 +541,16 @@ void Client::connected(ServerIndex server, Output& out) {
   signals_.on_connected(server, {options_, servers_, out});
   const bool reads_wait = !floor_.sequence() && !requests_.empty();
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
+  const auto takes_turn = [server](Request& request) {
+    return !request.answers.empty() && request.tried.insert(server).second;
+  };
   for (auto& [id, request] : requests_) {
-    const bool owes_result = !request.answers.empty() && !request.answers.contains(server);
     if (request.is_query) {
       if (!reads_wait && options_.trust.answers(server))
         out.sends.push_back({{server}, query_message(id, request)});
     } else if (request.signed_message && request.sent_to.empty()) {
       send_update(id, request, out);
-    } else if (request.signed_message && (needed || owes_result || request.patience == 0)) {
+    } else if (request.signed_message && (needed || request.patience == 0 || takes_turn(request))) {
       // It may have executed it already, and had nobody to tell.
       note_sent(request, server);
       out.sends.push_back({{server}, *request.signed_message, id});

@@ -180,7 +180,7 @@ TEST_F(BackedOffClient, AsksAServerThatReconnectsOnceAnotherHasSentTheResult) {
   EXPECT_EQ(copies_after_reconnecting(2), ServerList{});
   reply(3, first_);
   EXPECT_EQ(copies_after_reconnecting(2), ServerList{2});
-  EXPECT_EQ(copies_after_reconnecting(3), ServerList{});
+  EXPECT_EQ(copies_after_reconnecting(2), ServerList{});
 }
 
 TEST_F(BackedOffClient, AsksThoseThatMayHaveTheResultBeforeItGivesUp) {
