@@ -297,7 +297,7 @@ class Process {
       if (endpoint_) endpoint_->pages().withdraw();
       supervisor_.pages().withdraw();
       // The failure and the end of a run may both have asked to stop waiting.
-      if (wait_for_stop_signal(Duration(0))) return kExitOk;
+      if (wait_for_stop_signal(Duration(0))) return has_saved_steps_ ? kExitOk : kExitError;
       if (failure_) std::this_thread::sleep_until(begun + kShortestRun);
     }
   }
@@ -326,6 +326,7 @@ class Process {
       limit_stop();
       if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
     }
+    has_saved_steps_ = (*host)->has_saved_steps();
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
@@ -468,6 +469,7 @@ class Process {
   replica::StartConditions start_conditions_{flags_.restored, flags_.hear_convicted};
   OwnServer own_;  // It changes only while no host runs.
   bool has_had_seat_ = own_.seat().has_value();
+  bool has_saved_steps_ = true;                  // The last run has made its steps durable.
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
   // A thread of the host sets these two, and they are read when the host has ended.
   std::optional<Error> failure_;
