@@ -112,6 +112,8 @@ TEST_F(ThreadTeamTest, OneThreadCarriesAMessageFromTheSocketThroughTheDiskAndBac
 }
 
 TEST_F(ThreadTeamTest, ABlockedDiskStopsNeitherTheNetworkNorStepsNorTimers) {
+  // A thread that is still starting would serve the network without being called.
+  std::this_thread::sleep_for(100ms);
   network_.arrive([this] { disk_.post(blocking_task()); });
   EXPECT_TRUE(begun_.take());
   network_.arrive([this] { loop_.post([this] { loop_.set_timer(7, 1ms); }); });
