@@ -541,8 +541,11 @@ void Client::connected(ServerIndex server, Output& out) {
   signals_.on_connected(server, {options_, servers_, out});
   const bool reads_wait = !floor_.sequence() && !requests_.empty();
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
-  const auto takes_turn = [server](Request& request) {
-    return !request.answers.empty() && request.tried.insert(server).second;
+  const auto may_know = [server](Request& request) {
+    const bool has_reply = !request.answers.empty() || !request.refusals.servers().empty();
+    if (!has_reply || !request.evidence.take_reconnection(server)) return false;
+    steward::probe<"client asks for missing replies">();
+    return true;
   };
   for (auto& [id, request] : requests_) {
     if (request.is_query) {
@@ -550,7 +553,7 @@ void Client::connected(ServerIndex server, Output& out) {
         out.sends.push_back({{server}, query_message(id, request)});
     } else if (request.signed_message && request.sent_to.empty()) {
       send_update(id, request, out);
-    } else if (request.signed_message && (needed || request.patience == 0 || takes_turn(request))) {
+    } else if (request.signed_message && (needed || request.patience == 0 || may_know(request))) {
       // It may have executed it already, and had nobody to tell.
       note_sent(request, server);
       out.sends.push_back({{server}, *request.signed_message, id});

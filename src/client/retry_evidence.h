@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <set>
 #include <utility>
 
 namespace steward::client {
@@ -48,6 +49,8 @@ class RetryEvidence {
     return true;
   }
 
+  bool take_reconnection(std::size_t server) { return reconnected_.insert(server).second; }
+
  private:
   // An overloaded server may keep dropping one update while it admits others.
   static constexpr std::uint32_t kMaxOvertakings = 3;
@@ -56,6 +59,7 @@ class RetryEvidence {
   std::size_t used_repliers_ = 0;
   std::uint64_t first_younger_ = std::numeric_limits<std::uint64_t>::max();
   std::uint32_t overtakings_ = 0;
+  std::set<std::size_t> reconnected_;
 };
 
 }  // namespace steward::client

@@ -167,15 +167,26 @@ TEST_F(BackedOffClient, AFalseRefusalDoesNotEndAnUpdateThatCanMoveToAnotherSessi
   EXPECT_EQ(out_.to_sign.size(), 2U);
 }
 
-TEST_F(BackedOffClient, AsksAServerThatReconnectsOnceAnotherHasSentTheResult) {
-  const auto copies_after_reconnecting = [this](ServerIndex server) {
+class ReconnectedClient : public BackedOffClient {
+ protected:
+  ServerList copies_after_reconnecting(ServerIndex server) {
     client_.disconnected(server, out_);
     carry_out();
     copies_.clear();
     client_.connected(server, out_);
     carry_out();
     return copies_during(0s);
-  };
+  }
+};
+
+TEST_F(ReconnectedClient, AsksAServerThatItHadTriedBeforeAnotherRefused) {
+  back_off(kLarge);
+  refuse(3);
+  EXPECT_EQ(copies_after_reconnecting(1), ServerList{1});
+  EXPECT_EQ(copies_after_reconnecting(1), ServerList{});
+}
+
+TEST_F(ReconnectedClient, AsksTheServerOnceAnotherHasSentTheResult) {
   first_ = submit(kLarge);
   EXPECT_EQ(copies_after_reconnecting(2), ServerList{});
   reply(3, first_);
