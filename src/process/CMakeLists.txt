@@ -12,4 +12,5 @@ steward_library(process
   SOURCES backend.cc service_setup.cc
   DEPS steward_process_without_service steward_replica steward_service HEADERS wire JOINED COLD)
 steward_test(process SOURCES cluster_keys_test.cc options_test.cc chain_saving_test.cc
+    stop_deadline_test.cc
   DEPS steward_process HEADERS wire JOINED)

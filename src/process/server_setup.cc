@@ -41,7 +41,7 @@ namespace {
 constexpr Duration kShortestRun = 1s;
 constexpr Duration kLongestLastMessage = 2s;
 // Opening or closing the store and writing to the log can hang, and nothing else watches them.
-constexpr Duration kLongestStop = 60s;
+constexpr Duration kLongestStall = 60s;
 constexpr Duration kInvitationPause = 1s;
 
 Status check_role(const std::string& server, bool is_trusted_node, const Role& role) {
@@ -357,7 +357,7 @@ class Process {
   }
 
   void limit_stop() const {
-    if (flags_.may_end_process) exit_at_the_latest(kLongestStop, kExitError);
+    if (flags_.may_end_process) exit_when_stalled(kLongestStall, kExitError);
   }
 
   // A thread cannot be ended inside a task, and no destructor may run beside it. An exit without
@@ -548,7 +548,7 @@ void add_server_options(Verb verb, ServerFlags& flags) {
 int run_host(const ServerFlags& flags, const Role& role) {
   outlive_signals();
   block_stop_signals();
-  if (flags.may_end_process) exit_after_unheard_stop_signal(kLongestStop, kExitError);
+  if (flags.may_end_process) exit_after_unheard_stop_signal(kLongestStall, kExitError);
   // All runs share these, so that none asks for a passphrase again or meets an edited cluster file.
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());

@@ -9,8 +9,12 @@ namespace steward::process {
 
 void exit_at_the_latest(Duration limit, int code);
 
-// The limit begins when SIGTERM or SIGINT arrives while no thread waits for it. Call this after
+// Exits after the first period in which the process has hardly used a disk or a processor. Work
+// that is merely slow may thus take as long as it needs.
+void exit_when_stalled(Duration period, int code);
+
+// Does the same once SIGTERM or SIGINT arrives while no thread waits for it. Call this after
 // block_stop_signals().
-void exit_after_unheard_stop_signal(Duration limit, int code);
+void exit_after_unheard_stop_signal(Duration period, int code);
 
 }  // namespace steward::process
