@@ -54,7 +54,7 @@ endfunction()
 # steward_test_code(TARGET SET): it only drives what is tested, with this set of precompiled.cmake.
 function(steward_test_code target set)
   steward_headers(${target} ${set}_test)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-Og>)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:Release,RelWithDebInfo>:-Og>)
   target_link_libraries(${target} PRIVATE steward_options GTest::gtest)
 endfunction()
 
