@@ -41,8 +41,9 @@ namespace {
 constexpr Duration kShortestRun = 1s;
 constexpr Duration kLongestLastMessage = 2s;
 // Opening or closing the store and writing to the log can hang, and nothing else watches them.
-constexpr Duration kLongestStall = 60s;
+constexpr Duration kLongestStop = 60s;
 constexpr Duration kInvitationPause = 1s;
+constexpr const char* kUnsavedSteps = "the disk has not confirmed this server's last steps";
 
 Status check_role(const std::string& server, bool is_trusted_node, const Role& role) {
   if (is_trusted_node == role.is_trusted_node) return {};
@@ -278,11 +279,12 @@ Status put_aside(const ServerFlags& flags, const Error& why) {
 // damage, or has stored a new epoch.
 class Process {
  public:
-  Process(const ServerFlags& flags, const Role& role, Supervisor& supervisor, crypto::Unlock unlock,
-          OwnServer own)
+  Process(const ServerFlags& flags, const Role& role, Supervisor& supervisor,
+          StopDeadline& deadline, crypto::Unlock unlock, OwnServer own)
       : flags_(flags),
         role_(role),
         supervisor_(supervisor),
+        deadline_(deadline),
         unlock_(std::move(unlock)),
         own_(std::move(own)) {}
 
@@ -297,7 +299,7 @@ class Process {
       if (endpoint_) endpoint_->pages().withdraw();
       supervisor_.pages().withdraw();
       // The failure and the end of a run may both have asked to stop waiting.
-      if (wait_for_stop_signal(Duration(0))) return has_saved_steps_ ? kExitOk : kExitError;
+      if (wait_for_stop_signal(Duration(0))) return finish_between_runs();
       if (failure_) std::this_thread::sleep_until(begun + kShortestRun);
     }
   }
@@ -317,6 +319,7 @@ class Process {
       return exit_code_after(host.error().code, report(with_advice(host.error(), copies())));
     }
     if (*host == nullptr) return kExitOk;
+    deadline_.set_has_saved_steps(false);
     announce(**host);
     bool told_to_stop = wait_for_stop_signal();
     if (endpoint_) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
@@ -326,7 +329,7 @@ class Process {
       limit_stop();
       if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
     }
-    has_saved_steps_ = (*host)->has_saved_steps();
+    deadline_.set_has_saved_steps((*host)->has_saved_steps());
     host->reset();
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
@@ -356,8 +359,14 @@ class Process {
     return exit_code_after(failure_->code, kExitError);
   }
 
+  int finish_between_runs() const {
+    if (deadline_.has_saved_steps()) return kExitOk;
+    log::warning("{}", kUnsavedSteps);
+    return kExitError;
+  }
+
   void limit_stop() const {
-    if (flags_.may_end_process) exit_when_stalled(kLongestStall, kExitError);
+    if (flags_.may_end_process) deadline_.begin();
   }
 
   // A thread cannot be ended inside a task, and no destructor may run beside it. An exit without
@@ -365,7 +374,7 @@ class Process {
   void give_up_on_work(bool has_saved_steps) const {
     const int code = has_saved_steps ? kExitOk : kExitError;
     if (flags_.may_end_process) exit_at_the_latest(kLongestLastMessage, code);
-    if (!has_saved_steps) log::warning("the disk has not confirmed this server's last steps");
+    if (!has_saved_steps) log::warning("{}", kUnsavedSteps);
     if (flags_.may_end_process) {
       log::warning("stopped inside work that is stuck");
       std::_Exit(code);
@@ -461,6 +470,7 @@ class Process {
   const ServerFlags& flags_;
   const Role& role_;
   Supervisor& supervisor_;
+  StopDeadline& deadline_;
   const crypto::Unlock unlock_;
   const std::shared_ptr<replica::ProcessMemory> memory_ =
       std::make_shared<replica::ProcessMemory>();
@@ -469,7 +479,6 @@ class Process {
   replica::StartConditions start_conditions_{flags_.restored, flags_.hear_convicted};
   OwnServer own_;  // It changes only while no host runs.
   bool has_had_seat_ = own_.seat().has_value();
-  bool has_saved_steps_ = true;                  // The last run has made its steps durable.
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
   // A thread of the host sets these two, and they are read when the host has ended.
   std::optional<Error> failure_;
@@ -548,7 +557,8 @@ void add_server_options(Verb verb, ServerFlags& flags) {
 int run_host(const ServerFlags& flags, const Role& role) {
   outlive_signals();
   block_stop_signals();
-  if (flags.may_end_process) exit_after_unheard_stop_signal(kLongestStall, kExitError);
+  StopDeadline deadline(kLongestStop);
+  if (flags.may_end_process) deadline.begin_at_unheard_signal();
   // All runs share these, so that none asks for a passphrase again or meets an edited cluster file.
   const auto config = load_cluster_config(flags.cluster);
   if (!config) return report(config.error());
@@ -563,7 +573,7 @@ int run_host(const ServerFlags& flags, const Role& role) {
   if (!logging) return report(logging.error());
   Supervisor supervisor(subject_of(*own));
   if (const Status usable = check_data_link(flags.data); !usable) return report(usable.error());
-  return Process(flags, role, supervisor, std::move(unlock), std::move(*own)).go();
+  return Process(flags, role, supervisor, deadline, std::move(unlock), std::move(*own)).go();
 }
 
 }  // namespace steward::process

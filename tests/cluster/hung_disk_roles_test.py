@@ -79,14 +79,14 @@ class StopSignal(HungDiskCase):
     def test_it_ends_a_server_that_hangs_in_opening_its_store(self):
         self.hung_disk.touch()
         unit, _ = self.restart_as_unit(0, 0, status=".")
-        self.assertEqual(unit.stop(), 1)
-        wait_for("it says why", lambda: "makes no progress" in "\n".join(unit.journal))
+        self.assertEqual(unit.stop(), 0)
+        wait_for("it says why", lambda: "took too long" in "\n".join(unit.journal))
 
     def test_it_ends_a_server_that_hangs_in_closing_its_store(self):
         unit, _ = self.restart_as_unit(0, 0)
         self.hung_close.touch()
-        self.assertEqual(unit.stop(), 1)
-        wait_for("it says why", lambda: "makes no progress" in "\n".join(unit.journal))
+        self.assertEqual(unit.stop(), 0)
+        wait_for("it says why", lambda: "took too long" in "\n".join(unit.journal))
 
 
 if __name__ == "__main__":
