@@ -318,7 +318,7 @@ class Process {
     if (!host) {
       return exit_code_after(host.error().code, report(with_advice(host.error(), copies())));
     }
-    if (*host == nullptr) return kExitOk;
+    if (*host == nullptr) return finish_between_runs();
     deadline_.set_has_saved_steps(false);
     announce(**host);
     bool told_to_stop = wait_for_stop_signal();

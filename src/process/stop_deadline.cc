@@ -46,7 +46,7 @@ void StopDeadline::expire() const {
   exit_at_the_latest(kLongestFarewell, code);
   // The thread that hangs may hold the lock of the log.
   constexpr std::string_view kReason =
-      "steward: exiting without closing the store, which took too long; check this server's disk\n";
+      "steward: exiting at once, because a clean stop took too long; check this server's disk\n";
   std::ignore = ::write(STDERR_FILENO, kReason.data(), kReason.size());
   std::_Exit(code);
 }
