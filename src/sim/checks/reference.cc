@@ -11,6 +11,7 @@
 #include "service/signals.h"
 #include "service/timed.h"
 #include "sim/checks/naive_account.h"
+#include "sim/checks/naive_store.h"
 #include "wire/epoch.pb.h"
 #include "wire/pack.h"
 #include "wire/restore.pb.h"
