@@ -225,9 +225,7 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
 // A reply suggests that the others know the outcome too. It may be false, so each server's counts
 // only once. Returns whether the update was repeated.
 bool Client::ask_for_missing_replies(RequestId id, Request& request, Output& out) {
-  std::set<ServerIndex> repliers;
-  for (const auto& [server, answer] : request.answers) repliers.insert(server);
-  for (const ServerIndex server : request.refusals.servers()) repliers.insert(server);
+  const std::set<ServerIndex> repliers = request.repliers();
   request.tried.insert(repliers.begin(), repliers.end());
   const bool can_wait = request.patience > 0 && !request.refusals.is_last_period();
   if (!request.evidence.take_new_replies(repliers.size(), can_wait)) return false;
@@ -541,11 +539,8 @@ void Client::connected(ServerIndex server, Output& out) {
   signals_.on_connected(server, {options_, servers_, out});
   const bool reads_wait = !floor_.sequence() && !requests_.empty();
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
-  const auto may_know = [server](Request& request) {
-    const bool has_reply = !request.answers.empty() || !request.refusals.servers().empty();
-    if (!has_reply || !request.evidence.take_reconnection(server)) return false;
-    steward::probe<"client asks for missing replies">();
-    return true;
+  const auto take_early_copy = [server](Request& request) {
+    return request.evidence.take_reconnection(server, request.repliers().size());
   };
   for (auto& [id, request] : requests_) {
     if (request.is_query) {
@@ -553,7 +548,8 @@ void Client::connected(ServerIndex server, Output& out) {
         out.sends.push_back({{server}, query_message(id, request)});
     } else if (request.signed_message && request.sent_to.empty()) {
       send_update(id, request, out);
-    } else if (request.signed_message && (needed || request.patience == 0 || may_know(request))) {
+    } else if (request.signed_message &&
+               (needed || request.patience == 0 || take_early_copy(request))) {
       // It may have executed it already, and had nobody to tell.
       note_sent(request, server);
       out.sends.push_back({{server}, *request.signed_message, id});

@@ -193,6 +193,14 @@ class Client {
     std::optional<ServerIndex> refuser;  // the first to get it, if that has refused it
     RetryEvidence evidence;
 
+    // Returns the servers that have sent a result or a refusal.
+    std::set<ServerIndex> repliers() const {
+      std::set<ServerIndex> servers;
+      for (const auto& [server, answer] : answers) servers.insert(server);
+      for (const ServerIndex server : refusals.servers()) servers.insert(server);
+      return servers;
+    }
+
     // Forgets which servers were given the update, and what they have said.
     void forget_servers() {
       answers.clear();

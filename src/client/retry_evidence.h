@@ -8,8 +8,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
-#include <set>
+#include <map>
 #include <utility>
+
+#include "common/probe.h"
 
 namespace steward::client {
 
@@ -49,7 +51,14 @@ class RetryEvidence {
     return true;
   }
 
-  bool take_reconnection(std::size_t server) { return reconnected_.insert(server).second; }
+  // Each further replier allows another copy, because the earlier replies may have been false.
+  bool take_reconnection(std::size_t server, std::size_t repliers) {
+    std::size_t& used = repliers_at_reconnection_[server];
+    if (repliers <= used) return false;
+    used = repliers;
+    probe<"client asks a reconnected server">();
+    return true;
+  }
 
  private:
   // An overloaded server may keep dropping one update while it admits others.
@@ -59,7 +68,7 @@ class RetryEvidence {
   std::size_t used_repliers_ = 0;
   std::uint64_t first_younger_ = std::numeric_limits<std::uint64_t>::max();
   std::uint32_t overtakings_ = 0;
-  std::set<std::size_t> reconnected_;
+  std::map<std::size_t, std::size_t> repliers_at_reconnection_;
 };
 
 }  // namespace steward::client

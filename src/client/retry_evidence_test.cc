@@ -194,6 +194,15 @@ TEST_F(ReconnectedClient, AsksTheServerOnceAnotherHasSentTheResult) {
   EXPECT_EQ(copies_after_reconnecting(2), ServerList{});
 }
 
+TEST_F(ReconnectedClient, AFalseRefusalDoesNotUseUpTheEarlyCopy) {
+  back_off(kLarge);
+  refuse(3);
+  EXPECT_EQ(copies_after_reconnecting(1), ServerList{1});
+  reply(0, first_);
+  EXPECT_EQ(copies_after_reconnecting(1), ServerList{1});
+  EXPECT_EQ(copies_after_reconnecting(1), ServerList{});
+}
+
 TEST_F(BackedOffClient, AsksThoseThatMayHaveTheResultBeforeItGivesUp) {
   first_ = submit(kLarge);
   ASSERT_EQ(copies_during(0s), ServerList{1});
