@@ -39,7 +39,6 @@ namespace {
 
 // A disk that damages everything must not make the server spin.
 constexpr Duration kShortestRun = 1s;
-constexpr Duration kLongestLastMessage = 2s;
 // Opening or closing the store and writing to the log can hang, and nothing else watches them.
 constexpr Duration kLongestStop = 60s;
 constexpr Duration kInvitationPause = 1s;
@@ -294,6 +293,7 @@ class Process {
     while (true) {
       const auto begun = std::chrono::steady_clock::now();
       failure_.reset();
+      deadline_.clear_failure();
       end_ = step::Then::kGoOn;
       if (const auto exit_code = run()) return *exit_code;
       if (endpoint_) endpoint_->pages().withdraw();
@@ -316,6 +316,7 @@ class Process {
       host = start();
     }
     if (!host) {
+      deadline_.set_failure(exit_code_after(host.error().code, kExitError));
       return exit_code_after(host.error().code, report(with_advice(host.error(), copies())));
     }
     if (*host == nullptr) return finish_between_runs();
@@ -372,8 +373,9 @@ class Process {
   // A thread cannot be ended inside a task, and no destructor may run beside it. An exit without
   // destructors is like a crash, which is safe at any moment.
   void give_up_on_work(bool has_saved_steps) const {
-    const int code = has_saved_steps ? kExitOk : kExitError;
-    if (flags_.may_end_process) exit_at_the_latest(kLongestLastMessage, code);
+    deadline_.set_has_saved_steps(has_saved_steps);
+    const int code = deadline_.exit_code();
+    if (flags_.may_end_process) exit_soon(code);
     if (!has_saved_steps) log::warning("{}", kUnsavedSteps);
     if (flags_.may_end_process) {
       log::warning("stopped inside work that is stuck");
@@ -453,6 +455,7 @@ class Process {
     options->start_conditions = &start_conditions_;
     options->on_fatal = [this](const Error& error) {
       failure_ = error;
+      deadline_.set_failure(exit_code_after(error.code, kExitError));
       stop_waiting();
     };
     options->on_end = [this](step::Then end) {

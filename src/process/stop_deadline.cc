@@ -14,7 +14,7 @@ namespace steward::process {
 namespace {
 
 constexpr Duration kPendingSignalPoll = 1s;
-constexpr Duration kLongestFarewell = 2s;
+constexpr Duration kLongestLastMessage = 2s;
 
 bool is_stop_signal_pending() {
   sigset_t pending;
@@ -29,7 +29,7 @@ bool is_stop_signal_pending() {
 
 }  // namespace
 
-void exit_at_the_latest(Duration limit, int code) { std::thread(exit_after, limit, code).detach(); }
+void exit_soon(int code) { std::thread(exit_after, kLongestLastMessage, code).detach(); }
 
 void StopDeadline::begin() const { std::thread(&StopDeadline::expire, *this).detach(); }
 
@@ -40,10 +40,15 @@ void StopDeadline::begin_at_unheard_signal() const {
   }).detach();
 }
 
+int StopDeadline::exit_code() const {
+  if (const int failure = state_->failure; failure != kNoFailure) return failure;
+  return has_saved_steps() ? kExitOk : kExitError;
+}
+
 void StopDeadline::expire() const {
   std::this_thread::sleep_for(limit_);
-  const int code = has_saved_steps() ? kExitOk : kExitError;
-  exit_at_the_latest(kLongestFarewell, code);
+  const int code = exit_code();
+  exit_soon(code);
   // The thread that hangs may hold the lock of the log.
   constexpr std::string_view kReason =
       "steward: exiting at once, because a clean stop took too long; check this server's disk\n";

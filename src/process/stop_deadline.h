@@ -9,10 +9,11 @@
 
 namespace steward::process {
 
-void exit_at_the_latest(Duration limit, int code);
+// Leaves the caller a moment for a last message, which may hang too.
+void exit_soon(int code);
 
 // Bounds the time that a stop takes. When the limit has passed, it says so on the standard error,
-// and exits with an error only if steps may be unsaved. Its threads outlive it. Thread-safe.
+// and exits with exit_code(). Its threads outlive it. Thread-safe.
 class StopDeadline {
  public:
   explicit StopDeadline(Duration limit) : limit_(limit) {}
@@ -22,14 +23,24 @@ class StopDeadline {
   // block_stop_signals().
   void begin_at_unheard_signal() const;
 
-  void set_has_saved_steps(bool has_saved) { *has_saved_steps_ = has_saved; }
-  bool has_saved_steps() const { return *has_saved_steps_; }
+  void set_has_saved_steps(bool has_saved) { state_->has_saved_steps = has_saved; }
+  bool has_saved_steps() const { return state_->has_saved_steps; }
+  void set_failure(int code) { state_->failure = code; }
+  void clear_failure() { state_->failure = kNoFailure; }
+  // Returns the code of the failure. Without one, it returns an error only if steps may be unsaved.
+  int exit_code() const;
 
  private:
+  static constexpr int kNoFailure = -1;
+  struct State {
+    std::atomic<bool> has_saved_steps = true;
+    std::atomic<int> failure = kNoFailure;
+  };
+
   [[noreturn]] void expire() const;
 
   Duration limit_;
-  std::shared_ptr<std::atomic<bool>> has_saved_steps_ = std::make_shared<std::atomic<bool>>(true);
+  std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
 }  // namespace steward::process

@@ -22,5 +22,13 @@ TEST(StopDeadlineDeathTest, FailsIfStepsMayBeUnsaved) {
   EXPECT_EXIT(hang_while_stopping(false), ::testing::ExitedWithCode(1), "took too long");
 }
 
+TEST(StopDeadline, KeepsTheCodeOfAFailureUntilTheNextRun) {
+  StopDeadline deadline(1ms);
+  deadline.set_failure(65);
+  EXPECT_EQ(deadline.exit_code(), 65);
+  deadline.clear_failure();
+  EXPECT_EQ(deadline.exit_code(), 0);
+}
+
 }  // namespace
 }  // namespace steward::process
