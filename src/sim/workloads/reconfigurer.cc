@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kOperatorTick = 100ms;
 constexpr Duration kPatienceWithSite = 5s;
+constexpr std::uint32_t kPatienceDoublings = 4;
 constexpr Duration kMarkAgainAfter = 1s;
 constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
 constexpr std::uint64_t kTicksBetweenRaises = 40;
@@ -91,7 +92,7 @@ void Reconfigurer::readmit(SiteId site) {
 
 // A step whose session has expired is ordered again, and the page shows what became of the first.
 // The command needs the same answer from F+1 sites, so the answer of a lying site alone is ignored.
-void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
+void Reconfigurer::order(const wire::ChangeStep& step, Then then, std::uint32_t timeouts) {
   phase_ = Phase::kOrdering;
   const std::uint64_t attempt = ++attempt_;
   const auto done = [this, step, then, attempt,
@@ -111,11 +112,14 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then) {
   world_.clients(site_).reconfigure(signed_here(step).SerializeAsString(), done);
   const auto sites = static_cast<SiteId>(world_.config().sites.size());
   if (sites == 1) return;
-  world_.after(kPatienceWithSite, [this, step, then = std::move(then), attempt, sites] {
+  // An operator whom no site has answered in time waits longer, since the cluster may only be slow.
+  const Duration patience =
+      kPatienceWithSite * (1U << std::min(timeouts / sites, kPatienceDoublings));
+  world_.after(patience, [this, step, then = std::move(then), attempt, sites, timeouts] {
     if (attempt != attempt_) return;
     probe<"operator tries another site">();
     site_ = (site_ + 1) % sites;
-    order(step, then);
+    order(step, then, timeouts + 1);
   });
 }
 

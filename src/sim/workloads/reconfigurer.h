@@ -50,7 +50,7 @@ class Reconfigurer {
   using Then = std::function<void(const wire::ChangeResult& result, Sequence position)>;
 
   void tick();
-  void order(const wire::ChangeStep& step, Then then);
+  void order(const wire::ChangeStep& step, Then then, std::uint32_t timeouts = 0);
   void sign(const Bytes& change, std::uint64_t serial, Then then);
   wire::ChangeStep signed_here(wire::ChangeStep step) const;
   void begin(const Edit& edit, const std::set<Bytes>& absent = {});
