@@ -85,6 +85,7 @@ enum class Feature : std::uint8_t {
   kFairPatternQuota,
   kAdoptionEndsNotifications,
   kSharedWatches,
+  kPostponedRepeats,
   kCount,
 };
 
@@ -222,6 +223,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kAdoptionEndsNotifications, 9,
      "An adoption ends the subscriptions to keyspace notifications."},
     {Feature::kSharedWatches, 9, "The watches of a library client share one registration."},
+    {Feature::kPostponedRepeats, 9,
+     "A site repeats fewer late updates while its link to the leader site still holds some."},
 }};
 
 // New clusters begin with these rules.

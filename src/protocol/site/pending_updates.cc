@@ -26,6 +26,13 @@ bool has_room(const PendingUpdates::Load& load, std::size_t bytes,
   return load.updates == 0 || (load.updates < most.updates && load.bytes + bytes <= most.bytes);
 }
 
+std::uint32_t next_age(std::uint32_t age, bool others_served, bool postpones_repeat) {
+  if (others_served || age < kTicksBetween) return age + 1;
+  if (!postpones_repeat) return 1;
+  probe<"repeat of a late update postponed">();
+  return kFirstDue + 1;
+}
+
 }  // namespace
 
 bool PendingUpdates::fits(const Waiting& one) const {
@@ -242,15 +249,17 @@ std::vector<Bytes> PendingUpdates::tick_oldest() {
 }
 
 PendingUpdates::Tick PendingUpdates::tick(Sequence committed, std::uint32_t patience,
-                                          std::uint32_t for_bulk) {
+                                          std::uint32_t for_bulk, bool is_link_busy) {
   Tick tick;
   if (limits_.client) tick.overdue = tick_oldest();
+  // The leader site must get a postponed repeat before it is blamed for that update.
+  const bool postpones = is_link_busy && patience > kTicksBetween + kFirstDue;
   for (auto& [place, one] : waiting_) {
     if (one.update.size() >= wire::kBulkBytes && one.travelled++ < for_bulk) continue;
     // Where nothing is executed at all, the leader site serves nobody else either.
     const bool others_served = one.age > 0 && committed > std::exchange(one.since, committed);
     if (one.age == 0) one.since = committed;
-    one.age = others_served || one.age < kTicksBetween ? one.age + 1 : 1;
+    one.age = next_age(one.age, others_served, postpones && place != waiting_.begin()->first);
     const bool owed = !limits_.client || one.among_oldest >= patience;
     tick.starved = tick.starved || (owed && others_served && one.age >= patience);
     const bool due = one.age % kTicksBetween == kFirstDue && tick.to_leader.size() < kMaxToLeader;

@@ -75,7 +75,10 @@ class PendingUpdates {
     bool starved = false;  // something has waited for `patience` ticks while others were executed
   };
   // Bulk begins to wait `for_bulk` ticks later; that is not kept in pages.
-  Tick tick(Sequence committed, std::uint32_t patience, std::uint32_t for_bulk = 0);
+  // If `is_link_busy` and nothing was executed, only the first update starts another round of
+  // ticks, because repeats would delay the votes that the leader site waits for.
+  Tick tick(Sequence committed, std::uint32_t patience, std::uint32_t for_bulk = 0,
+            bool is_link_busy = false);
   void new_leader();  // all begin to wait anew
 
   bool empty() const { return waiting_.empty(); }

@@ -147,6 +147,53 @@ TEST(PendingUpdates, WhatWaitsGoesToTheLeaderSiteAndAtLastAccusesIt) {
   EXPECT_FALSE(pending.tick(7, 4).starved) << "a new leader has its time";
 }
 
+// Returns how many updates go to the leader site in four ticks during which nothing is executed.
+std::size_t relayed_in_stalled_round(PendingUpdates& pending, bool is_link_busy) {
+  std::size_t relayed = 0;
+  for (int tick = 0; tick < 4; ++tick) {
+    relayed += pending.tick(5, 12, 0, is_link_busy).to_leader.size();
+    renew(pending);
+  }
+  return relayed;
+}
+
+TEST(PendingUpdates, ABusyLinkGetsEachUpdateOnceAndThenOnlyTheFirst) {
+  PendingUpdates pending(kSelf);
+  for (std::uint64_t session = 1; session <= 10; ++session) add(pending, session, 0, true);
+  EXPECT_EQ(relayed_in_stalled_round(pending, true), 10U);
+  EXPECT_EQ(relayed_in_stalled_round(pending, true), 1U);
+  EXPECT_EQ(relayed_in_stalled_round(pending, false), 10U);
+  pending.new_leader();
+  EXPECT_EQ(relayed_in_stalled_round(pending, true), 10U);
+}
+
+TEST(PendingUpdates, ABusyLinkDoesNotExcuseAnUnfairLeaderSite) {
+  PendingUpdates pending(kSelf);
+  for (std::uint64_t session = 1; session <= 2; ++session) add(pending, session, 0, true);
+  std::size_t relayed = 0;
+  for (Sequence committed = 1; committed <= 12; ++committed) {
+    const PendingUpdates::Tick tick = pending.tick(committed, 12, 0, true);
+    EXPECT_EQ(tick.starved, committed == 12);
+    relayed += tick.to_leader.size();
+  }
+  EXPECT_EQ(relayed, 6U);
+}
+
+TEST(PendingUpdates, ALeaderSiteGetsARecentCopyBeforeItIsBlamed) {
+  for (std::uint32_t patience = 3; patience <= 12; ++patience) {
+    PendingUpdates pending(kSelf);
+    for (std::uint64_t session = 1; session <= 2; ++session) add(pending, session, 0, true);
+    for (int tick = 0; tick < 16; ++tick) pending.tick(0, patience, 0, true);
+    std::size_t copies = 0;
+    for (Sequence tick = 0;; ++tick) {
+      const auto passed = pending.tick(tick < 4 ? 0 : tick, patience, 0, true);
+      if (passed.starved) break;
+      for (const Bytes& one : passed.to_leader) copies += one == update(2) ? 1U : 0U;
+    }
+    EXPECT_GT(copies, 0U) << patience;
+  }
+}
+
 TEST(PendingUpdates, LeadersThatChangeAtEachTickDoNotHideIt) {
   PendingUpdates pending(kSelf);
   add(pending, 1, kSelf, false);

@@ -125,6 +125,12 @@ void SiteLinks::send(SiteId to, wire::LeafType type, Bytes body, wire::BatchPtr 
   output.message.attachment = std::move(attachment);
 }
 
+bool SiteLinks::holds_update(SiteId to) const {
+  return std::ranges::any_of(links_.at(to).unacknowledged(), [](const blink::OutMessage& message) {
+    return message.type == wire::LEAF_UPDATE;
+  });
+}
+
 std::vector<SiteLinks::Output> SiteLinks::take_outputs() {
   for (auto& [site, link] : links_) prune(site, link);
   for (auto& [site, message] : outputs_) {

@@ -60,6 +60,8 @@ class SiteLinks {
   void send_acknowledgement() { has_ack_changed_ = is_ack_due_ = true; }
 
   void send(SiteId to, wire::LeafType type, Bytes body, wire::BatchPtr attachment = nullptr);
+  // Returns whether that site has yet to acknowledge a late update.
+  bool holds_update(SiteId to) const;
   // Returns what the batch of events sends, with link sequences. The caller gives each output its
   // place in the signing batch, passes it to push(), and finally calls monitor_all().
   std::vector<Output> take_outputs();

@@ -368,7 +368,9 @@ void WideAgreement::on_pending_timer(LmOutputs& out) {
   }
   const Duration tick = wide_view_change(config_) / kPendingPart;
   const auto timeout_ticks = static_cast<std::uint32_t>(config_.timeouts.fair / tick) + 2;
-  const PendingUpdates::Tick passed = pending_.tick(wide.committed, timeout_ticks);
+  const bool is_link_busy =
+      application_.rules().has(Feature::kPostponedRepeats) && links_.holds_update(wide.leader);
+  const PendingUpdates::Tick passed = pending_.tick(wide.committed, timeout_ticks, 0, is_link_busy);
   for (const Bytes& update : passed.to_leader) {
     if (is_in_flight(wide.leader, update, update.size())) continue;
     links_.send(wide.leader, wire::LEAF_UPDATE, update);
