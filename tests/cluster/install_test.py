@@ -1,5 +1,6 @@
 """`steward install` and `steward uninstall`, with a directory as the root of each machine."""
 
+import gzip
 import io
 import json
 import os
@@ -19,10 +20,22 @@ from demolib.cluster import die_with_parent, free_ports
 STEWARD = os.environ["STEWARD"]
 WANTED = "etc/systemd/system/steward.target.wants"
 SERVICE_USER = 4321
+APPLE_DOUBLE = b"\0\5\x16\7"
 
 
 def files_in(root: Path) -> dict[Path, Optional[bytes]]:
     return {path: path.read_bytes() if path.is_file() else None for path in root.rglob("*")}
+
+
+def permissions_in(root: Path) -> list[tuple[int, int]]:
+    return [(path.lstat().st_uid, path.lstat().st_mode) for path in sorted(root.rglob("*"))]
+
+
+def entry(name: str, **fields: Any) -> tarfile.TarInfo:
+    member = tarfile.TarInfo(name)
+    for field, value in fields.items():
+        setattr(member, field, value)
+    return member
 
 
 def variables_of(root: Path, party: str) -> dict[str, str]:
@@ -110,6 +123,64 @@ class Unpacking(MachinesCase):
             bad.write_bytes(content)
             self.assertIn("not a tar file", self.install(self.root, bad, code=3))
         self.assertIn("cannot read", self.install(self.root, "cluster", code=3))
+        self.assertEqual(len(files_in(self.root)), 2)
+
+    def repack(self, archive: Any, *extra: tarfile.TarInfo, **options: Any) -> Path:
+        """In the pax format and in reverse order, with ./ and an entry for every directory."""
+        folder = Path(tempfile.mkdtemp(dir=self.directory))
+        subprocess.run(["tar", "-C", folder, "-xf", self.directory / archive], check=True)
+        with tarfile.open(folder.with_suffix(".tar"), "w", format=tarfile.PAX_FORMAT, **options) as out:
+            for path in sorted([folder, *folder.rglob("*")], reverse=True):
+                out.add(path, f"./{path.relative_to(folder)}", recursive=False)
+            for member in extra:
+                out.addfile(member, io.BytesIO(APPLE_DOUBLE))
+        return folder.with_suffix(".tar")
+
+    def test_it_accepts_an_archive_that_was_packed_again(self) -> None:
+        packers = [["tar", "-c", "."], ["tar", "-cz", "var", "etc"], ["tar", "--format=pax", "-c", "."],
+                   ["tar", "--format=ustar", "--mode=777", "--owner=7", "-c", "."]]
+        packers += [["bsdtar", "-czf", "-", "."]] if shutil.which("bsdtar") else []
+        for archive in self.directory / self.ARCHIVE, *self.directory.glob("cluster/gateway-*.tar"):
+            original = self.machine(archive.stem)
+            self.install(original, archive)
+            packed = self.repack(archive, entry("./etc/._steward", size=len(APPLE_DOUBLE)),
+                                 pax_headers={"comment": "a\nb=c"})
+            contents = [subprocess.check_output(one, cwd=packed.with_suffix("")) for one in packers]
+            for number, content in enumerate([*contents, packed.read_bytes()]):
+                root = self.machine(f"{archive.stem}-{number}")
+                packed.write_bytes(content)
+                with packed.open() as stream:
+                    self.steward("install", "--root", root, "-", stdin=stream)
+                subprocess.run(["diff", "-r", "--no-dereference", original, root], check=True)
+                self.assertEqual(permissions_in(root), permissions_in(original))
+
+    def test_it_refuses_foreign_members_in_an_archive_that_was_packed_again(self) -> None:
+        allowed = "etc/steward/cluster.chain"
+        folders = "./etc/cron.d", "./etc/stew", "./etc/..", "/etc", "/", "etc/steward/cluster.toml"
+        for member in (*(entry(name, type=tarfile.DIRTYPE) for name in folders),
+                       entry("./etc", type=tarfile.SYMTYPE, linkname="elsewhere"), entry("./var"),
+                       entry("etc/steward/cluster.toml"), entry(f"./../{allowed}"),
+                       entry("./etc/._steward"), entry(allowed, pax_headers={"path": "etc/passwd"})):
+            self.assertIn("unexpected member",
+                          self.install(self.root, self.repack(self.ARCHIVE, member), code=3))
+        self.assertEqual(len(files_in(self.root)), 2)
+
+    def test_it_refuses_pax_headers_that_it_cannot_follow(self) -> None:
+        for record in {"size": "512"}, {"GNU.sparse.size": "9"}, {"linkpath": "elsewhere"}:
+            bad = self.repack(self.ARCHIVE, entry("etc/steward/cluster.chain", pax_headers=record))
+            self.assertIn("pax header", self.install(self.root, bad, code=3))
+        bad = self.repack(self.ARCHIVE, pax_headers={"path": "abcd"})
+        whole = bad.read_bytes()
+        for start in b"13 path=", b"00 note=", b"99 note=", b"12 note=", b"13 note ", b"-1 note=":
+            bad.write_bytes(whole.replace(b"13 path=", start, 1))
+            self.assertIn("pax header", self.install(self.root, bad, code=3))
+        self.assertEqual(len(files_in(self.root)), 2)
+
+    def test_it_notices_damage_to_a_compressed_archive(self) -> None:
+        whole = gzip.compress((self.directory / self.ARCHIVE).read_bytes())
+        for content in whole[:300], whole[:-1], whole[:-8] + bytes(8):
+            (self.directory / "bad.tgz").write_bytes(content)
+            self.assertIn("is damaged", self.install(self.root, "bad.tgz", code=3))
         self.assertEqual(len(files_in(self.root)), 2)
 
     def test_it_notices_damage_inside_a_file(self) -> None:

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
+#include <set>
 
 #include "cli/client/presentable.h"
 #include "cli/install/metrics_plan.h"
@@ -89,6 +90,17 @@ std::vector<TarMember> tar_members_of(const HostArchive& archive) {
   return members;
 }
 
+// Tar adds these when it packs an unpacked archive again.
+std::set<std::string> directories_above(const std::map<std::string, TarMember>& members) {
+  std::set<std::string> directories = {"."};
+  for (const auto& [path, member] : members) {
+    for (auto end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1)) {
+      directories.insert(path.substr(0, end));
+    }
+  }
+  return directories;
+}
+
 }  // namespace
 
 Bytes encode_archive(const HostArchive& archive) { return encode_tar(tar_members_of(archive)); }
@@ -102,7 +114,9 @@ Result<HostArchive> decode_archive(BytesView tar) {
   for (auto& [folder, party] : parties) archive.parties.push_back(std::move(party));
   std::map<std::string, TarMember> expected;
   for (const TarMember& member : tar_members_of(archive)) expected.emplace(member.path, member);
+  const std::set<std::string> directories = directories_above(expected);
   for (const TarMember& member : *members) {
+    if (member.type == MemberType::kDirectory && directories.contains(member.path)) continue;
     const auto own = expected.find(member.path);
     if (own == expected.end() || own->second.type != member.type ||
         (member.type == MemberType::kSymbolicLink && own->second.content != member.content)) {

@@ -16,7 +16,8 @@ struct HostArchive {
 };
 
 Bytes encode_archive(const HostArchive& archive);
-// Refuses every member that `encode_archive` could not have written.
+// Refuses every member that `encode_archive` could not have written, except the directories above
+// those that it could.
 Result<HostArchive> decode_archive(BytesView tar);
 
 bool is_shared_setting(const std::string& file);

@@ -2,10 +2,12 @@
 
 #include <fmt/ranges.h>
 #include <sys/stat.h>
+#include <unistd.h>
+#include <zlib.h>
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
+#include <cerrno>
 #include <cstring>
 #include <memory>
 
@@ -33,19 +35,25 @@ struct CheckedArchive {
   epochs::Chain chain;
 };
 
-Result<Bytes> read_archive_file(const std::string& path) {
+// zlib passes on what is not compressed. The limit applies to the decompressed bytes.
+Result<Bytes> read_archive_file(const std::string& path, const std::string& source) {
   constexpr std::size_t kLargest = 4 * epochs::kMaxChainBytes;
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> opened(
-      path == "-" ? nullptr : std::fopen(path.c_str(), "re"), &std::fclose);
-  std::FILE* file = path == "-" ? stdin : opened.get();
+  constexpr unsigned kBlockBytes = 1 << 16;
+  const std::unique_ptr<gzFile_s, int (*)(gzFile)> file(
+      path == "-" ? gzdopen(::dup(STDIN_FILENO), "rb") : gzopen(path.c_str(), "rbe"), &gzclose);
   Bytes content;
-  std::array<char, 1 << 16> block{};
-  while (file != nullptr && std::ferror(file) == 0) {
-    if (std::feof(file) != 0) return content;
-    if (content.size() > kLargest) return bad_input(path + " is too large for an archive");
-    content.append(block.data(), std::fread(block.data(), 1, block.size(), file));
+  std::array<char, kBlockBytes> block{};
+  int state = file ? Z_OK : Z_ERRNO;
+  while (state == Z_OK) {
+    const int got = gzread(file.get(), block.data(), kBlockBytes);
+    gzerror(file.get(), &state);
+    if (got == 0 && state == Z_OK) return content;
+    const auto size = static_cast<std::size_t>(std::max(got, 0));
+    if (content.size() + size > kLargest) return bad_input(source + " is too large for an archive");
+    content.append(block.data(), size);
   }
-  return bad_input(fmt::format("cannot read {}: {}", path, std::strerror(errno)));
+  if (state != Z_ERRNO) return bad_input(source + " is damaged: it cannot be decompressed");
+  return bad_input(fmt::format("cannot read {}: {}", source, std::strerror(errno)));
 }
 
 Result<CheckedArchive> load_archive(const std::string& path) {
@@ -54,7 +62,7 @@ Result<CheckedArchive> load_archive(const std::string& path) {
     return bad_input(fmt::format("{} is not an archive of `steward init` or of a change: {}",
                                  source, error.message));
   };
-  const auto tar = read_archive_file(path);
+  const auto tar = read_archive_file(path, source);
   if (!tar) return tar.error();
   auto archive = decode_archive(*tar);
   if (!archive) return refusal(archive.error());

@@ -113,7 +113,9 @@ Result<std::optional<FileOwner>> Machine::service_user() const {
   if (const passwd* user = ::getpwnam(kServiceUser)) {
     return std::optional(FileOwner{user->pw_uid, user->pw_gid});
   }
-  return bad_input("there is no user steward: install the package, or run systemd-sysusers");
+  return bad_input(
+      "there is no user steward: install the package, run `setup` of the relocatable archive, or "
+      "run systemd-sysusers");
 }
 
 bool Machine::runs_systemd() const {

@@ -50,7 +50,9 @@ constexpr TarField kTarPrefix{345, 155};
 // Tar has no checksum of contents, so ours is in the header's padding, which other programs ignore.
 constexpr TarField kTarDigest{500, 12};
 constexpr std::size_t kTarTypeOffset = 156;
-constexpr char kTarLongName = 'L';  // The content is the path of the next member.
+constexpr char kTarLongName = 'L';         // The content is the path of the next member.
+constexpr char kTarPaxHeader = 'x';        // The content has records about the next member.
+constexpr char kTarGlobalPaxHeader = 'g';  // The content has records about all later members.
 
 std::size_t in_whole_blocks(std::size_t bytes) {
   return (bytes + kTarBlock - 1) / kTarBlock * kTarBlock;
@@ -94,6 +96,43 @@ std::string path_in_tar_header(BytesView header) {
                      kTarName.text_in(header));
 }
 
+// Returns the path among the records "LENGTH KEY=VALUE\n", or an empty string. No archive of ours
+// needs a record that changes a member's content. Skipping one would install something other than
+// what tar shows, so it is refused.
+Result<std::string> path_in_pax_header(BytesView records, bool is_global) {
+  std::string path;
+  while (!records.empty()) {
+    std::size_t length = 0;
+    const auto read = std::from_chars(records.data(), records.data() + records.size(), length);
+    const auto digits = static_cast<std::size_t>(read.ptr - records.data());
+    const BytesView record = records.substr(0, length);
+    const std::size_t equals = record.find('=');
+    if (length > records.size() || equals == BytesView::npos || record[digits] != ' ' ||
+        !record.ends_with('\n')) {
+      return bad_input("it has a damaged pax header");
+    }
+    const std::string key(record.substr(digits + 1, equals - digits - 1));
+    if (key == "size" || key == "linkpath" || key.starts_with("GNU.sparse.") ||
+        (key == "path" && is_global)) {
+      return bad_input("it has a pax header with the unexpected record " + presentable(key));
+    }
+    if (key == "path") path = record.substr(equals + 1, length - equals - 2);
+    records.remove_prefix(length);
+  }
+  return path;
+}
+
+std::string without_leading_dots(BytesView path) {
+  while (path.starts_with("./")) path.remove_prefix(2);
+  return std::string(path);
+}
+
+bool is_apple_double(const TarMember& member) {
+  constexpr BytesView kMagic("\x00\x05\x16\x07", 4);
+  return member.content.starts_with(kMagic) &&
+         BytesView(member.path).substr(member.path.rfind('/') + 1).starts_with("._");
+}
+
 // `long_name` is empty unless the entry before has given the path.
 Result<TarMember> tar_member_of(BytesView header, const std::string& long_name, BytesView content) {
   TarMember member{long_name.empty() ? path_in_tar_header(header) : long_name,
@@ -105,6 +144,7 @@ Result<TarMember> tar_member_of(BytesView header, const std::string& long_name, 
   } else if (member.type != TarMember::Type::kFile) {
     return bad_input("it has a member that is no file, directory or symbolic link");
   }
+  member.path = without_leading_dots(member.path);
   return member;
 }
 
@@ -141,13 +181,20 @@ Result<std::vector<TarMember>> decode_tar(BytesView archive) {
     if (!digest.empty() && digest != tar_digest(content)) {
       return bad_input("its member " + presentable(path_in_tar_header(header)) + " is damaged");
     }
-    if (header[kTarTypeOffset] == kTarLongName) {
+    const char type = header[kTarTypeOffset];
+    if (type == kTarPaxHeader || type == kTarGlobalPaxHeader) {
+      const auto path = path_in_pax_header(content, type == kTarGlobalPaxHeader);
+      if (!path) return path.error();
+      if (!path->empty()) long_name = *path;
+      continue;
+    }
+    if (type == kTarLongName) {
       long_name = content.substr(0, content.find('\0'));
       continue;
     }
     auto member = tar_member_of(header, std::exchange(long_name, {}), content);
     if (!member) return member.error();
-    members.push_back(std::move(*member));
+    if (!is_apple_double(*member)) members.push_back(std::move(*member));
   }
   return bad_input("it is incomplete, or not a tar file");
 }
