@@ -33,6 +33,12 @@ class Sites(StatusCase):
 
     topology = ('shape = true', 'wide_latency = "1ms"')
 
+    def test_servers_report_their_build(self) -> None:
+        self.wait_status(self.HEALTHY)
+        (build,) = {server["build"] for server in self.cluster.health()[1]["servers"]}
+        self.assertRegex(build, r"^(g\+\+|clang) [\d.]+, \w+, .*RocksDB [\d.]+, Boost 1\.\d+$")
+        self.assertIn(f"\nbuild of all servers: {build}\n", self.cluster.run_as("operator", "status"))
+
     def test_a_site_is_cut_off_then_all_are_then_all_is_well(self):
         self.wait_status(self.HEALTHY)
         with self.assertRaisesRegex(ClusterError, "not an operator"):

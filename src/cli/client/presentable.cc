@@ -13,6 +13,7 @@ namespace {
 // Far more than a correct server says.
 constexpr std::size_t kMostSaidBytes = 512;
 constexpr std::size_t kMostReleaseBytes = 24;
+constexpr std::size_t kMostBuildBytes = 160;
 constexpr int kMostSaidItems = 4096;
 constexpr std::uint64_t kMostSaidReplacements = 1ULL << 32;
 constexpr std::uint64_t kMostSaidMicroseconds = 1ULL << 50;
@@ -76,6 +77,7 @@ void make_presentable(const ClusterConfig& config, ServerId id, wire::StatusRepl
   as_text(*status.mutable_site_key_scheme());
   as_text(*status.mutable_refresh_phase());
   status.set_release(net::printable(status.release(), kMostReleaseBytes));
+  status.set_build(net::printable(status.build(), kMostBuildBytes));
   sift(*status.mutable_counters(),
        [&](wire::Counter& one) { return as_text(*one.mutable_name()); });
   sift(*status.mutable_links(), [&](const wire::LinkStatus& one) { return exists(one.site()); });

@@ -11,6 +11,7 @@
 #include "cli/client/operator_client.h"
 #include "cli/commands.h"
 #include "cli/graph/graph_start.h"
+#include "cli/status/build_status.h"
 #include "cli/status/catch_up_status.h"
 #include "cli/status/clock_status.h"
 #include "cli/status/epoch_status.h"
@@ -245,6 +246,7 @@ nlohmann::json to_json(const epochs::Epoch& epoch, const wire::StatusReply& stat
                         {"idle_s", seconds(status.idle_us())},
                         {"resident_bytes", status.resident_bytes()}};
   out["release"] = status.release().empty() ? nullptr : nlohmann::json(status.release());
+  out["build"] = status.build().empty() ? nullptr : nlohmann::json(status.build());
   out["stuck_s"] = seconds(std::max(status.stuck_us(), status.stuck_work().lasted_us()));
   out["passed_over"] = status.is_passed_over();
   out["unmoved_bytes"] = status.unmoved_bytes();
@@ -445,6 +447,7 @@ void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Fai
   for (const std::string& line : slowness) fmt::print("{}\n", line);
   if (!slowness.empty()) fmt::print("{}\n", wire::kRemedyForSlowness);
   const ChangeStatus change = confirmed_change(epoch, statuses).value_or(ChangeStatus());
+  fmt::print("{}", describe_builds(epoch.config, statuses));
   fmt::print("The configuration is that of epoch {}.\n", epoch.number);
   if (change.is_pending) fmt::print("{}\n", describe_pending_change(change));
   for (const std::string& problem : health.problems) fmt::print("! {}\n", problem);
@@ -527,8 +530,8 @@ void add_status(process::Verb app, int& exit_code) {
       "Show the state of every server and the health of the cluster.\n"
       "For each server, the output shows its name, address, views, sequence number,\n"
       "state digest, peers, queues and traffic. Servers at the same sequence number must\n"
-      "have the same digest. A summary gives the epoch and any pending change, and says\n"
-      "which further failures the cluster can tolerate.\n"
+      "have the same digest. A summary gives the servers' builds, the epoch and any\n"
+      "pending change, and says which further failures the cluster can tolerate.\n"
       "The exit code is 0 if the cluster can execute an update now, 5 if it cannot, and\n"
       "2 if no server answers.");
   add_operator_options(verb, flags->connection);

@@ -7,6 +7,7 @@
 
 #include "common/log.h"
 #include "common/wall_clock.h"
+#include "server/runtime/build_description.h"
 #include "server/runtime/counters.h"
 #include "wire/status_counters.h"
 
@@ -103,6 +104,7 @@ void Telemetry::add_process_status(wire::StatusReply& reply, const net::LinksSta
   add_peers(links, reply);
   reply.set_resident_bytes(resident_bytes());
   reply.set_release(STEWARD_VERSION);
+  reply.set_build(build_description());
 }
 
 void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
