@@ -150,6 +150,28 @@ bool demand_shares(World& world, const std::set<ServerId>& outside, Duration bou
   return false;
 }
 
+bool have_shares_of_one_epoch(World& world, SiteId site) {
+  std::set<std::uint64_t> share_epochs;
+  for (const auto& [id, machine] : world.machines()) {
+    if (id.site != site || machine->is_executor() || world.checker().distrusts(id)) continue;
+    if (!machine->running()) return false;
+    const wire::StatusReply status = machine->server().status();
+    share_epochs.insert({status.share_epoch(), status.own_share_epoch()});
+  }
+  return share_epochs.size() <= 1;
+}
+
+// A site that has lost its disks has forgotten its deals, so a server that missed the last renewal
+// has lost its share, and counts among the f until it has recovered.
+bool demand_shares_of_lost_site(World& world, SiteId site, Duration bound) {
+  for (const Duration end = world.now() + bound; world.now() < end; world.run_for(kStep)) {
+    if (have_shares_of_one_epoch(world, site)) return true;
+  }
+  world.checker().violation("progress: the servers of site " + std::to_string(site) +
+                            " do not recover their shares after the loss of their disks");
+  return false;
+}
+
 bool lags(const World& world, SiteId site) {
   const Sequence interval = world.config().ordering.wide_checkpoint_interval;
   const Sequence tolerated = std::min(2 * interval, kMostLag);
@@ -220,6 +242,8 @@ void demand_share_recovery(World& world, ServerId server, Duration bound) {
   if (is_integrated && !world.checker().rules().has(Feature::kRenewalInGlobalOrder)) {
     return world.miss_premise();
   }
+  const bool has_lost_disks = world.disk_faults().lost_site() == server.site;
+  if (has_lost_disks && !demand_shares_of_lost_site(world, server.site, bound)) return;
   world.inject(Crash{server});
   world.machine(server).lose_share();
   world.inject(Restart{server});
