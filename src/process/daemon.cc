@@ -1,10 +1,13 @@
 #include "process/daemon.h"
 
 #include <fmt/format.h>
-#include <systemd/sd-daemon.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <csignal>
+#include <cstddef>
+#include <cstdlib>
 
 #include "common/log.h"
 
@@ -43,7 +46,24 @@ void outlive_signals() {
   for (const int signal : {SIGHUP, SIGUSR1}) sigaction(signal, &reopen, nullptr);
 }
 
-void say_ready() { sd_notify(0, "READY=1"); }
+void notify_systemd(std::string_view assignment) {
+  const char* const variable = ::secure_getenv("NOTIFY_SOCKET");
+  const std::string_view name = variable == nullptr ? "" : variable;
+  sockaddr_un address{};
+  const bool is_abstract = name.starts_with('@');
+  if (!(is_abstract || name.starts_with('/')) || name.size() >= sizeof(address.sun_path)) return;
+  address.sun_family = AF_UNIX;
+  name.copy(address.sun_path, name.size());
+  if (is_abstract) address.sun_path[0] = '\0';
+  const int sender = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (sender < 0) return;
+  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
+  ::sendto(sender, assignment.data(), assignment.size(), MSG_NOSIGNAL,
+           reinterpret_cast<const sockaddr*>(&address), size);
+  ::close(sender);
+}
+
+void say_ready() { notify_systemd("READY=1"); }
 
 void block_stop_signals() {
   const sigset_t set = stop_signals();

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "common/result.h"
 #include "common/time.h"
@@ -25,7 +26,8 @@ Status open_log(const LogFlags& flags, const std::string& name);
 // for those who renamed it. Call it first.
 void outlive_signals();
 
-// To systemd, if that has started this process.
+// Sends an assignment of the protocol of sd_notify(3), if systemd has started this process.
+void notify_systemd(std::string_view assignment);
 void say_ready();
 
 // SIGTERM and SIGINT are kept from every thread started after this; call it first.

@@ -1,7 +1,7 @@
 #include "process/supervisor.h"
 
 #include <fmt/format.h>
-#include <systemd/sd-daemon.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/log.h"
+#include "process/daemon.h"
 #include "process/options.h"
 
 namespace steward::process {
@@ -37,15 +38,16 @@ void send_status(std::string text) {
   std::ranges::replace(text, '\n', ' ');
   std::ranges::replace_if(
       text, [](char letter) { return letter < ' ' || letter > '~'; }, '?');
-  sd_notify(0, ("STATUS=" + text).c_str());
+  notify_systemd("STATUS=" + text);
 }
 
 // Returns the watchdog's timeout, or 0 if there is none.
 Duration arm_watchdog() {
   // The operator's WatchdogSec= wins, even if it is infinite.
-  if (::secure_getenv("WATCHDOG_USEC") != nullptr) {
-    std::uint64_t microseconds = 0;
-    if (sd_watchdog_enabled(0, &microseconds) <= 0) return Duration(0);
+  if (const char* const chosen = ::secure_getenv("WATCHDOG_USEC")) {
+    const char* const watched = ::secure_getenv("WATCHDOG_PID");
+    if (watched != nullptr && watched != std::to_string(::getpid())) return Duration(0);
+    const std::uint64_t microseconds = whole_number(chosen).value_or(0);
     return Duration(std::min(microseconds, kMaxWatchdogSeconds * 1'000'000));
   }
   const char* const text = ::secure_getenv(kWatchdogVariable);
@@ -57,7 +59,7 @@ Duration arm_watchdog() {
     return Duration(0);
   }
   const Duration timeout = std::chrono::seconds(*seconds);
-  if (*seconds > 0) sd_notify(0, fmt::format("WATCHDOG_USEC={}", timeout.count()).c_str());
+  if (*seconds > 0) notify_systemd(fmt::format("WATCHDOG_USEC={}", timeout.count()));
   return timeout;
 }
 
@@ -105,7 +107,7 @@ void Supervisor::run() {
 
 void Supervisor::notify() {
   const auto now = monitor::Pages::Clock::now();
-  if (pages_.answer("/health", now).status == 200) sd_notify(0, "WATCHDOG=1");
+  if (pages_.answer("/health", now).status == 200) notify_systemd("WATCHDOG=1");
   const http::Response readiness = pages_.answer("/ready", now);
   const std::string verdict = readiness.status == 200
                                   ? std::string(kReadyStatus)
