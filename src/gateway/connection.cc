@@ -514,7 +514,7 @@ void Connection::complete(const Result<Bytes>& result) {
 
 void Connection::fill(const Bytes& result) {
   google::protobuf::Arena arena;
-  auto& response = *google::protobuf::Arena::CreateMessage<kv::Response>(&arena);
+  auto& response = *kv::Response::default_instance().New(&arena);
   const bool parsed = response.ParseFromString(result);
   shared_.acl_log.add_all(request_, response, session_);
   if (parsed && response.conflict()) {

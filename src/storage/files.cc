@@ -26,7 +26,9 @@ Error disk_is_full(const std::string& path) {
 
 Error to_error(const rocksdb::Status& status, const std::string& path) {
   if (status.IsCorruption()) return damaged(path, status.ToString());
-  if (status.IsNoSpace()) return disk_is_full(path);
+  // Newer versions of RocksDB wrap some errors, and keep only their text.
+  const bool names_full_disk = status.ToString().ends_with(std::generic_category().message(ENOSPC));
+  if (status.IsNoSpace() || names_full_disk) return disk_is_full(path);
   return {ErrorCode::kIo,
           "cannot read or write the data in " + path + " (" + status.ToString() + ")"};
 }

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "storage/rocks_open.h"
 #include "storage/rocks_store.h"
 #include "storage/seal.h"
 
@@ -67,9 +68,8 @@ TEST_F(ForeignDirectory, MayBeAnotherProgramsDatabase) {
   rocksdb::Options options;
   options.create_if_missing = true;
   for (int run = 0; run < 2; ++run) {  // a table, and a log
-    rocksdb::DB* opened = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(options, path_, &opened).ok());
-    const std::unique_ptr<rocksdb::DB> database(opened);
+    std::unique_ptr<rocksdb::DB> database;
+    ASSERT_TRUE(open_rocks(options, path_, RocksAccess::kReadWrite, database).ok());
     for (const char* key : {"data", "s", "state"}) {
       ASSERT_TRUE(database->Put({}, key, "a value of thirty-two characters").ok());
     }

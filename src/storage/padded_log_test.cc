@@ -7,6 +7,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "storage/rocks_open.h"
 #include "storage/rocks_store.h"
 #include "storage/store_marker.h"
 
@@ -105,9 +106,8 @@ TEST_F(PaddedLogTest, RocksDbAloneReadsTheLogOfAKilledServer) {
   rocksdb::Options options;
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
   options.track_and_verify_wals_in_manifest = true;
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(options, killed, &opened).ok());
-  const std::unique_ptr<rocksdb::DB> db(opened);
+  std::unique_ptr<rocksdb::DB> db;
+  ASSERT_TRUE(open_rocks(options, killed, RocksAccess::kReadWrite, db).ok());
   Bytes value;
   EXPECT_TRUE(db->Get({}, "d99", &value).ok());
 }

@@ -3,8 +3,8 @@
 #include <fmt/chrono.h>
 
 #include <array>
-#include <chrono>
 #include <cstdio>
+#include <ctime>
 
 namespace steward::storage {
 namespace {
@@ -17,8 +17,10 @@ constexpr std::size_t kOldFiles = 1;
 void Prose::Logv(const char* format, va_list arguments) {
   std::array<char, 4096> text{};
   std::vsnprintf(text.data(), text.size(), format, arguments);
-  const std::string line = fmt::format(
-      "{:%Y-%m-%dT%H:%M:%S} {}\n", fmt::localtime(std::chrono::system_clock::now()), text.data());
+  const std::time_t now = std::time(nullptr);
+  std::tm local{};
+  ::localtime_r(&now, &local);
+  const std::string line = fmt::format("{:%Y-%m-%dT%H:%M:%S} {}\n", local, text.data());
   const std::lock_guard guard(mutex_);
   if (file_ == nullptr) {
     auto file = std::make_unique<log::LogFile>(path_, kMaxBytes, kOldFiles);

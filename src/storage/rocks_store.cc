@@ -22,6 +22,7 @@
 #include "storage/prose.h"
 #include "storage/read_only_tape.h"
 #include "storage/rocks_format.h"
+#include "storage/rocks_open.h"
 #include "storage/seal.h"
 #include "storage/set_aside.h"
 #include "storage/store_marker.h"
@@ -342,21 +343,17 @@ Status RocksStore::Impl::create() {
 Status RocksStore::Impl::open_database(bool create) {
   rocksdb::Options options = make_options(db_env.get(), path, write_buffer_bytes);
   options.create_if_missing = create;
-  rocksdb::DB* opened = nullptr;
-  const auto status = rocksdb::DB::Open(options, path, &opened);
+  const auto status = open_rocks(options, path, RocksAccess::kReadWrite, db);
   if (!status.ok()) return to_open_error(*env, status, path);
-  db.reset(opened);
   return {};
 }
 
 // Reads everything, and changes nothing. It leaves the database open for reading.
 Status RocksStore::Impl::check(const StoreMarker::Content& marked) {
-  rocksdb::DB* opened = nullptr;
   rocksdb::Options options = make_options(db_env.get(), path, write_buffer_bytes);
   if (read_only) options.info_log = std::make_shared<Silence>();
-  const auto status = rocksdb::DB::OpenForReadOnly(options, path, &opened);
+  const auto status = open_rocks(options, path, RocksAccess::kReadOnly, db);
   if (!status.ok()) return to_open_error(*env, status, path);
-  db.reset(opened);
   std::optional<Seal> found;
   if (Status read = read_all(*db, found); !read) return read;
   if (!found) return damaged(path, "the record of what it should hold is lost");

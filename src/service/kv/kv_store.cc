@@ -65,7 +65,7 @@ Bytes run_request(BytesView payload, Run run, std::size_t most_bytes = limits::k
   // Most requests then allocate nothing but their long strings.
   alignas(8) char room[8 << 10];
   google::protobuf::Arena arena(room, sizeof room);
-  auto& request = *google::protobuf::Arena::CreateMessage<Request>(&arena);
+  auto& request = *Request::default_instance().New(&arena);
   if (payload.size() > most_bytes ||
       !request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
     return only_error(kMalformed);
@@ -73,7 +73,7 @@ Bytes run_request(BytesView payload, Run run, std::size_t most_bytes = limits::k
   if (request.commands_size() > kMaxRequestCommands) {
     return only_error("ERR too many commands in one request");
   }
-  auto& response = *google::protobuf::Arena::CreateMessage<Response>(&arena);
+  auto& response = *Response::default_instance().New(&arena);
   run(request, response);
   return response.SerializeAsString();
 }
