@@ -8,6 +8,7 @@
 
 #include "config/address.h"
 #include "process/chain_file.h"
+#include "process/server_number.h"
 
 namespace steward::process {
 namespace {
@@ -86,13 +87,12 @@ Option add_server_option(Verb verb, const std::string& cluster, const SiteId& si
   const auto note = [verb, &typed](const std::string& text) {
     typed = {verb.get_option("--site").typed(), text};
   };
-  return verb
-      .add_number_or_name("--server", server, number_of,
-                          what +
-                              ".\nGive its name, such as east-3fa9c1d2. With --site, you may give "
-                              "its\nHOST or HOST:PORT, or its number in the site, counted from 0.\n"
-                              "Executors follow the trusted nodes")
-      .on_value(note);
+  const std::string help = fmt::format(
+      "{}.\nGive its name, such as east-3fa9c1d2, or its {} number, such as 0.2.\n"
+      "With --site, you may give its HOST or HOST:PORT, or its number in the\n"
+      "site, counted from 0. Executors follow the trusted nodes",
+      what, numbering == Numbering::kNewest ? "current" : "first");
+  return verb.add_number_or_name("--server", server, number_of, help).on_value(note);
 }
 
 void require_site_unless_named(Verb verb) {
@@ -101,10 +101,12 @@ void require_site_unless_named(Verb verb) {
   });
 }
 
-// Without --site, a mistyped name gets the list of names.
+// Without --site, a mistyped name gets the list of names. A number such as 0.2 counts as a name,
+// because it needs no --site either.
 bool may_be_name(const TypedServer& typed) {
   constexpr std::size_t kDigits = 8;
   const std::string& text = typed.server;
+  if (server_number(text)) return true;
   if (typed.site.empty()) return !is_number_or_endpoint(text);
   const std::size_t dash = text.find_last_not_of("0123456789abcdefABCDEF");
   return dash != std::string::npos && text[dash] == '-' && text.size() - dash == kDigits + 1;

@@ -13,6 +13,7 @@
 #include "crypto/fingerprint.h"
 #include "crypto/key_files.h"
 #include "process/installed.h"
+#include "process/server_number.h"
 #include "wire/server_label.h"
 
 namespace steward::process {
@@ -87,10 +88,14 @@ Result<epochs::Member> member_named(const epochs::Chain& chain, const std::strin
         option, name, config::address_text(member->address), epoch->number + 1));
   }
   std::vector<std::string> labels;
-  for (const epochs::Member& member : now.members()) labels.push_back(member.label());
+  const std::optional<ServerId> number = server_number(name);
+  for (const epochs::Member& member : now.members()) {
+    if (member.id == number) return member;
+    labels.push_back(member.label());
+  }
   return Error{ErrorCode::kNotFound,
-               fmt::format("{} {}: no server has that name; give one of\n  {}", option, name,
-                           fmt::join(labels, "\n  "))};
+               fmt::format("{} {}: no server has that {}; give one of\n  {}", option, name,
+                           number ? "number" : "name", fmt::join(labels, "\n  "))};
 }
 
 Result<epochs::Member> member_named(const epochs::Chain& chain, const TypedServer& typed) {
@@ -105,8 +110,10 @@ Result<epochs::Member> member_named(const epochs::Chain& chain, const TypedServe
 std::optional<std::string> warning_about_number(const epochs::Chain& chain,
                                                 const TypedServer& typed,
                                                 const epochs::Member& member) {
-  if (!whole_number(typed.server)) return std::nullopt;
-  const bool has_site_number = whole_number(typed.site).has_value();
+  const bool has_both_numbers = server_number(typed.server) == member.id;
+  if (!has_both_numbers && !whole_number(typed.server)) return std::nullopt;
+  const std::string site_option = typed.site.empty() ? "" : "--site " + typed.site + " ";
+  const bool has_site_number = has_both_numbers || whole_number(typed.site).has_value();
   for (const epochs::EpochPtr& epoch : std::views::reverse(chain.epochs())) {
     const std::vector<epochs::Member> members = epoch->members();
     const auto earlier = std::ranges::find_if(members, [&](const epochs::Member& one) {
@@ -116,9 +123,9 @@ std::optional<std::string> warning_about_number(const epochs::Chain& chain,
     });
     if (earlier == members.end()) continue;
     return fmt::format(
-        "--site {} --server {} now means {}, but in epoch {} it meant {}; a server's name never "
+        "{}--server {} now means {}, but in epoch {} it meant {}; a server's name never "
         "changes, so prefer --server NAME",
-        typed.site, typed.server, member.label(), epoch->number, earlier->label());
+        site_option, typed.server, member.label(), epoch->number, earlier->label());
   }
   return std::nullopt;
 }
@@ -171,6 +178,12 @@ Result<ServerFolder> find_named_folder(const std::string& directory, const std::
 Status check_own_name(const TypedServer& typed, BytesView key, ServerId made_as,
                       const std::optional<epochs::Seat>& seat) {
   if (!typed.is_name) return {};
+  // Loading the key has checked such a number.
+  if (server_number(typed.server)) {
+    const std::string site =
+        seat ? seat->epoch->member(seat->id).site : std::to_string(made_as.site);
+    return check_typed_site(typed, site, made_as.site);
+  }
   const auto mismatch = [&typed](const std::string& owner) {
     return bad_input(
         fmt::format("--server {}: the key in --keys is that of {}; correct one of the "

@@ -20,6 +20,7 @@
 #include "process/options.h"
 #include "process/own_server.h"
 #include "process/server_names.h"
+#include "process/server_number.h"
 #include "process/stop_deadline.h"
 #include "process/store_kind.h"
 #include "process/supervised_server.h"
@@ -63,33 +64,39 @@ Status check_self(const ServerFlags& flags, const OwnServer& own, const Role& ro
   return check_role(self.label(), self.role == epochs::Role::kTrustedNode, role);
 }
 
+// Returns nullopt if --server is a permanent name.
+std::optional<ServerId> typed_id(const ServerFlags& flags) {
+  if (flags.typed.is_name) return server_number(flags.typed.server);
+  return ServerId{flags.site, flags.server};
+}
+
 // A new key does not tell the name of its site, which the server learns when a change adds it.
 std::string name_in_log(const ServerFlags& flags, const OwnServer& own) {
   if (const auto seat = own.seat()) return "server " + seat->epoch->member(seat->id).name();
-  return "server " +
-         (flags.typed.is_name ? flags.typed.server : crypto::server_name("?", own.key()));
+  return "server " + (typed_id(flags) ? crypto::server_name("?", own.key()) : flags.typed.server);
 }
 
-Status check_id(const ClusterConfig& config, const ServerFlags& flags, const Role& role) {
-  if (has_joining_key(flags.keys, {flags.site, flags.server})) return {};
-  if (Status site = check_site(config, flags.site); !site) return site;
-  const std::size_t servers = config.sites[flags.site].members();
-  if (flags.server >= servers) {
-    return bad_input(fmt::format("--server {}: site {} has servers 0 to {}", flags.server,
-                                 config.sites[flags.site].name, servers - 1));
+Status check_id(const ClusterConfig& config, const ServerFolder& folder, const Role& role) {
+  if (has_joining_key(folder.path, folder.id)) return {};
+  if (Status known = check_site(config, folder.id.site); !known) return known;
+  const SiteConfig& site = config.sites[folder.id.site];
+  if (folder.id.server >= site.members()) {
+    return bad_input(fmt::format("--server {}: site {} has servers 0 to {}", folder.id.server,
+                                 site.name, site.members() - 1));
   }
-  return check_role(to_string(ServerId{flags.site, flags.server}),
-                    config.sites[flags.site].is_trusted_node(flags.server), role);
+  return check_role(to_string(folder.id), site.is_trusted_node(folder.id.server), role);
 }
 
 Result<ServerFolder> find_own_keys(const ClusterConfig& config, const ServerFlags& flags,
                                    const Role& role, const crypto::Unlock& unlock) {
-  if (flags.typed.is_name) {
+  const std::optional<ServerId> id = typed_id(flags);
+  if (!id) {
     auto folder = find_named_folder(flags.keys, flags.typed.server, unlock);
     return folder ? folder : advise_on_installed_keys(folder.error(), flags.keys);
   }
-  if (Status known = check_id(config, flags, role); !known) return known.error();
-  return ServerFolder{flags.keys, {flags.site, flags.server}};
+  ServerFolder folder{flags.keys, *id};
+  if (Status known = check_id(config, folder, role); !known) return known.error();
+  return folder;
 }
 
 // Somebody else's lock is kUnavailable to the store, but no connection that could not be made.
@@ -498,8 +505,8 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
       .required();
   require_site_unless_named(verb);
   add_keys_option(verb, flags.keys, [&flags, is_trusted_node] {
-    if (flags.typed.is_name) return std::string(kServiceFolders);
-    return installed_server_keys({flags.site, flags.server}, is_trusted_node);
+    const std::optional<ServerId> id = typed_id(flags);
+    return id ? installed_server_keys(*id, is_trusted_node) : std::string(kServiceFolders);
   });
   add_unlock_options(verb, flags.unlock);
   verb.add_option("--listen", flags.listen,

@@ -52,7 +52,8 @@ class ShiftedNumbers(ClusterCase):
     @classmethod
     def start_new_server(cls, number: int, by_name: bool) -> str:
         """It starts before any change knows it. The result is its public key."""
-        folder, numbers = cls.cluster.keys / f"server-new{number}", ("--site=0", f"--server={number}")
+        folder = cls.cluster.keys / f"server-new{number}"
+        numbers = ["--site=0", f"--server={number}"] if by_name else [f"--server=0.{number}"]
         key = subprocess.check_output([cls.cluster.steward, "keys", "new", "--keys", cls.cluster.keys,
                                        "--out", folder, *numbers], text=True).strip()
         server = Server(name_of(key), new_address(), f"new{number}")
@@ -119,6 +120,30 @@ class ShiftedNumbers(ClusterCase):
         said = self.output([*verify, self.cluster.keys])
         self.assertIn(f"  it is {label}\n", said)
         self.assertIn(f"  it is {self.servers[1].name}, which was removed in epoch 2\n", said)
+
+    def test_commands_take_the_number_that_status_prints(self) -> None:
+        label = self.servers[2].label(1)
+        for verb, *more in (("remove-server",), ("replace-server", "--site=amsterdam"),
+                            ("move-server", "--site=0", "--address", new_address())):
+            said = self.said(f"cluster {verb}", "--dry-run", "--server=0.1", *more)
+            self.assertIn(f"server {label}", said)
+            self.assertIn(f"--server 0.1 now means {label}, but in epoch 1 it meant", said)
+        self.assertNotIn("it meant", self.said("cluster remove-server", "--dry-run", "--server=0.0"))
+        self.assertIn(f"server {label} answers", self.said("gone", "--server=0.1", code=BAD_INPUT))
+        self.assertIn(f"server {label} runs since",
+                      self.said("graph wrote", "operator", "--from=2001-01-01", "--server=0.1"))
+
+    def test_wrong_numbers_are_refused(self) -> None:
+        for unknown in "0.4", "1.0", "0.", ".1", "0.01", "0.1.0", "0.-1", "4294967296.1":
+            self.assertIn("no server has that", self.said("cluster remove-server", "--dry-run",
+                                                          f"--server={unknown}", code=BAD_INPUT))
+        steward, keys = self.cluster.steward, ("--keys", self.cluster.folder("server-0-2"))
+        server = [steward, "server", "--cluster", self.cluster.file, *keys, "--data=unused"]
+        for command in (self.cluster.command("cluster remove-server", "--dry-run"), server,
+                        self.cluster.command("gone"), [steward, "keys", "new", *keys, "--out=unused"]):
+            self.assertIn("leave out --site",
+                          self.output([*command, "--site=1", "--server=0.2"], BAD_INPUT))
+        self.assertIn("is the key of server 0.2", self.output([*server, "--server=0.1"], BAD_INPUT))
 
     def test_wrong_names_are_refused(self) -> None:
         name = self.servers[2].name

@@ -8,6 +8,7 @@
 #include "cli/keys/keys.h"
 #include "cli/reconfigure/new_keys.h"
 #include "process/exit_code.h"
+#include "process/server_number.h"
 #include "wire/limits.h"
 
 namespace steward::cli {
@@ -18,21 +19,32 @@ struct NewKeyFlags {
   std::string out;
   std::string client;
   std::optional<std::uint64_t> site;
-  std::optional<std::uint64_t> server;
+  ServerIndex server = 0;
+  bool has_server = false;
 };
+
+// Reads a --server such as 0.2, which also gives the site.
+Result<ServerIndex> take_both_numbers(const std::string& text, NewKeyFlags& flags) {
+  const std::optional<ServerId> id = process::server_number(text);
+  if (!id) return bad_input("--server " + text + ": give a number such as 0.2");
+  if (flags.site && *flags.site != id->site) {
+    return bad_input("--server " + text + " belongs to another site; leave out --site");
+  }
+  flags.site = id->site;
+  return id->server;
+}
 
 Status make_new_key(const NewKeyFlags& flags) {
   const auto cluster = crypto::load_cluster_keys(crypto::cluster_keys_path(flags.keys));
   if (!cluster) return cluster.error();
-  const bool is_server = flags.site && flags.server && *flags.site < limits::kMaxSites &&
-                         *flags.server < limits::kMaxServersPerSite;
+  const bool is_server = flags.site && flags.has_server && *flags.site < limits::kMaxSites &&
+                         flags.server < limits::kMaxServersPerSite;
   if (!is_server && !crypto::is_key_name(flags.client)) {
     return bad_input("give the numbers --site and --server, or a plain name with --client");
   }
   if (Status made = make_key_folder(flags.out, flags.keys); !made) return made;
   const auto signer = crypto::Ed25519Signer::generate();
-  const ServerId id{static_cast<SiteId>(flags.site.value_or(0)),
-                    static_cast<ServerIndex>(flags.server.value_or(0))};
+  const ServerId id{static_cast<SiteId>(flags.site.value_or(0)), flags.server};
   Status written = is_server ? crypto::write_server_key(crypto::server_key_path(flags.out),
                                                         *cluster, id, *signer, {})
                              : crypto::write_client_key(crypto::client_key_path(flags.out),
@@ -55,12 +67,15 @@ void add_keys_new(process::Verb keys, int& exit_code) {
   verb.add_option("--out", flags->out, "The key folder to create").required();
   const process::Option site =
       verb.add_option("--site", flags->site, "The number that the server's site will have");
-  const process::Option server =
-      verb.add_option("--server", flags->server, "The number that it will have in that site");
+  const process::Option server = verb.add_number_or_name(
+      "--server", flags->server,
+      [flags](const std::string& text) { return take_both_numbers(text, *flags); },
+      "The number that it will have in that site, or both numbers, such as 0.2");
   verb.add_option("--client", flags->client, "The name of the client")
       .excludes(site)
       .excludes(server);
-  verb.callback([flags, &exit_code] {
+  verb.callback([flags, server, &exit_code] {
+    flags->has_server = !server.typed().empty();
     const Status status = make_new_key(*flags);
     exit_code = status ? process::kExitOk : process::report(status.error());
   });

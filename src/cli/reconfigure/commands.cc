@@ -64,8 +64,9 @@ EditVerb add_server_edit(process::Verb parent, const char* name, const char* hel
   added.verb.add_option("--site", added.flags.site, "The site's name, or its number");
   added.verb
       .add_option("--server", added.flags.server,
-                  "The server's name, such as east-3fa9c1d2. With --site, you may give\n"
-                  "its HOST:PORT, or its number, which a removal can change")
+                  "The server's name, such as east-3fa9c1d2, or its number, such as 0.2,\n"
+                  "which a removal can change. With --site, you may give its HOST:PORT,\n"
+                  "or its number in the site")
       .required();
   process::require_site_unless_named(added.verb);
   return added;

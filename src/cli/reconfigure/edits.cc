@@ -11,6 +11,7 @@
 #include "process/options.h"
 #include "process/output.h"
 #include "process/server_names.h"
+#include "process/server_number.h"
 #include "wire/limits.h"
 
 namespace steward::cli {
@@ -32,7 +33,9 @@ Result<ServerId> server_in_site(const ClusterConfig& config, const EditFlags& fl
 Result<epochs::Member> member_in(const epochs::Chain& chain, const EditFlags& flags) {
   const process::TypedServer typed{flags.site, flags.server};
   const auto id = server_in_site(chain.current().config, flags);
-  if (process::may_be_name(typed)) {
+  // An older cluster may have a host such as 10.1, which looks like a server's number.
+  const bool is_host = id && process::server_number(flags.server);
+  if (process::may_be_name(typed) && !is_host) {
     auto named = process::member_named(chain, typed);
     if (named || named.error().code != ErrorCode::kNotFound || !id) return named;
   }
