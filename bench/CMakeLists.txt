@@ -1,5 +1,4 @@
 # The benchmarks of tools/bench, and the studies of the Accountability Graph.
-find_package(benchmark REQUIRED)
 add_executable(crypto_bench crypto_bench.cc)
 target_link_libraries(crypto_bench PRIVATE steward_options steward_crypto benchmark::benchmark)
 
@@ -25,7 +24,6 @@ target_link_libraries(audit_bench PRIVATE steward_options steward_service fmt::f
 add_executable(script_cost script_cost.cc)
 target_link_libraries(script_cost PRIVATE steward_options steward_service fmt::fmt)
 
-pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 add_executable(peer_load peers/etcd.cc peers/load.cc peers/redis.cc)
 target_include_directories(peer_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(peer_load PRIVATE steward_options steward_common fmt::fmt PkgConfig::nghttp2

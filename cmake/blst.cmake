@@ -29,7 +29,7 @@ function(steward_fetch_blst)
     set(_why "what came has the wrong SHA-256, ${_sha256}")
     file(REMOVE ${_there})
   endif()
-  message(FATAL_ERROR "The sources of the library blst could not be fetched: ${_code} ${_why}\n"
+  message(FATAL_ERROR "The sources of the library blst could not be fetched with npm: ${_code} ${_why}\n"
     "Please get ${_blst_package} by other means, as 'npm pack' does, put it at ${_there} and "
     "configure again. Its SHA-256 must be ${_blst_sha256}.")
 endfunction()

@@ -4,16 +4,18 @@ include(GoogleTest)
 add_library(steward_options INTERFACE)
 # All rooms go into shared libraries, too. For programs alike, since they share precompiled headers.
 target_compile_options(steward_options INTERFACE -fPIC -fno-semantic-interposition)
-# Another project's compiler may warn of other things.
-target_compile_options(steward_options INTERFACE $<$<NOT:$<BOOL:${STEWARD_TESTS}>>:-w>)
+# Warnings are for contributors, and the code is kept free of those of g++ only.
+if(NOT PROJECT_IS_TOP_LEVEL OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  target_compile_options(steward_options INTERFACE -w)
+endif()
 target_compile_options(steward_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wold-style-cast
   -Wnon-virtual-dtor -Woverloaded-virtual -Wcast-align -Wswitch-enum -Wimplicit-fallthrough
   -Wformat=2)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # Clang, which only builds fuzzers here, does not know these and warns of other things.
+  # Clang does not know these.
   target_compile_options(steward_options INTERFACE
-    -Wduplicated-cond -Wduplicated-branches -Wlogical-op $<$<BOOL:${STEWARD_TESTS}>:-Werror>)
+    -Wduplicated-cond -Wduplicated-branches -Wlogical-op $<$<BOOL:${STEWARD_WERROR}>:-Werror>)
   # Below 1 GiB the compiler need not collect its garbage.
   target_compile_options(steward_options INTERFACE --param=ggc-min-heapsize=1048576)
 endif()
@@ -34,27 +36,28 @@ if(STEWARD_FUZZ)
   target_link_options(steward_options INTERFACE -fsanitize=address,undefined)
 endif()
 find_program(STEWARD_MOLD mold)
-if(STEWARD_MOLD)
+if(STEWARD_MOLD AND NOT DEFINED ENV{STEWARD_CONDA})
   target_link_options(steward_options INTERFACE -fuse-ld=mold)
 endif()
 # Messages are many small allocations: the simulator takes a third less time than with the C
 # library's. Sanitizers bring their own, and so do programs that use the library.
 if(NOT STEWARD_SANITIZE AND NOT STEWARD_FUZZ)
-  find_library(STEWARD_JEMALLOC_LIBRARY jemalloc REQUIRED)
   target_link_libraries(steward_options INTERFACE
     $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:${STEWARD_JEMALLOC_LIBRARY}>)
 endif()
 
 # steward_cold(TARGET), or COLD below: little time is spent in its code, so little is spent on
 # optimising it. Not less than -O1: the linker may take its copy of a template for the whole program.
+# Clang keeps one level, because it refuses a header that was precompiled at another.
 function(steward_cold target)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+  target_compile_options(${target} PRIVATE $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:-O1>)
 endfunction()
 
 # steward_test_code(TARGET SET): it only drives what is tested, with this set of precompiled.cmake.
 function(steward_test_code target set)
   steward_headers(${target} ${set}_test)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Release,RelWithDebInfo>:-Og>)
+  target_compile_options(${target} PRIVATE
+    $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release,RelWithDebInfo>>:-Og>)
   target_link_libraries(${target} PRIVATE steward_options GTest::gtest)
 endfunction()
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs a Steward cluster on this machine, with an emulated delay of 50 ms between its sites. The
-demo writes the Debian package index through Redis connections at every site. Meanwhile it kills
-servers and cuts off a site, and at the end it verifies every value. The exit code is 0 only if
-every check passes."""
+demo writes apt's package index, or generated records, through Redis connections at every site.
+Meanwhile it kills servers and cuts off a site, and at the end it verifies every value. The exit code
+is 0 only if every check passes."""
 
 import argparse
 import collections
@@ -18,7 +18,7 @@ from demolib.cluster import CROSSINGS, LATENCY_MS, SERVERS, Cluster, ClusterErro
 from demolib.dashboard import Dashboard
 from demolib.load import Load
 from demolib.lying_executors import LyingExecutors
-from demolib.packages import read_packages
+from demolib.packages import generated_records, read_packages
 from demolib.resp import Redis, ReplyError
 from demolib.screen import Screen, percentile
 
@@ -76,13 +76,11 @@ class Demo:
     def read_data(self):
         wanted = 2_000 if self.options.quick else 10_000
         records = read_packages(wanted)
-        size = sum(len(key) + len(value) for key, value in records) / max(1, len(records))
-        self.screen.step(f"{len(records):,} packages of this machine's Debian index, "
-                         f"{size:.0f} bytes each on average")
+        source = "packages of this machine's package index"
         if len(records) < wanted:
-            self.screen.say(f"  (fewer than {wanted:,}: apt-get update would fetch more)")
-        if len(records) < 100:
-            raise ClusterError("the package index is nearly empty: run apt-get update")
+            records, source = generated_records(wanted), "generated records"
+        size = sum(len(key) + len(value) for key, value in records) / len(records)
+        self.screen.step(f"{len(records):,} {source}, {size:.0f} bytes each on average")
         return records
 
     def start_cluster(self):

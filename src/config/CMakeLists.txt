@@ -1,4 +1,3 @@
-find_package(tomlplusplus REQUIRED)
 steward_library(config
   SOURCES address.cc cluster_config.cc nearest.cc nesting.cc parse.cc rules.cc settings.cc
     table_reader.cc units.cc

@@ -24,8 +24,6 @@ target_link_libraries(hiredis_client PRIVATE steward_options PkgConfig::hiredis)
 add_executable(hiredis_tls_client hiredis_tls_client.cc)
 target_link_libraries(hiredis_tls_client PRIVATE steward_options PkgConfig::hiredis OpenSSL::SSL)
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-
 # cluster_test(NAME TIER [ALONE]): the tests in NAME_test.py, as one ctest entry with the label of its
 # tier. Clusters have their own ports and run beside other tests. ALONE is for those that start more
 # than a dozen processes under load, or that assert that no leader is replaced.

@@ -1,5 +1,4 @@
 # `steward graph` as people call it.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 foreach(program graph_tool impact links lists misses)
   string(REPLACE graph_ "" name ${program})
   add_test(NAME graph.${name}

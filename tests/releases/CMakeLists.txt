@@ -1,6 +1,5 @@
 # The two promises to users of earlier releases: their programs work, and their data opens.
 # README.md describes the files. Each test chooses free ports, so they may run side by side.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 # fixture_test(NAME CLASS RELEASE KIND): one class of stored_data_test.py on one archive.
 function(fixture_test name class release kind)

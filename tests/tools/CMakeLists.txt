@@ -1,5 +1,4 @@
 # Tests of tools/mutants, tools/seeds and tools/soak, which run them on mock projects and programs.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 foreach(name journal switches mutants soak seeds)
   add_test(NAME tools.${name}
     COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v)

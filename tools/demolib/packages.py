@@ -1,10 +1,19 @@
 """The data set: what this machine's package index says of each Debian package."""
 
+import shutil
 import subprocess
+
+
+def generated_records(count: int) -> list[tuple[bytes, bytes]]:
+    """Returns records of a similar size, for a machine without such an index."""
+    return [(b"record-%d" % number, b"This is the generated value of record number %d." % number)
+            for number in range(count)]
 
 
 def read_packages(count):
     """Up to `count` pairs (package, 'version TAB size TAB first line of the description')."""
+    if not shutil.which("apt-cache"):
+        return []
     output = subprocess.run(["apt-cache", "dumpavail"], check=True, capture_output=True).stdout
     records = {}
     for paragraph in output.split(b"\n\n"):

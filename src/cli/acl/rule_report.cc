@@ -1,6 +1,7 @@
 #include "cli/acl/rule_report.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <nlohmann/json.hpp>

@@ -297,7 +297,7 @@ void WhatIf::add(const std::string& name, Label label, std::size_t most) {
   if (label == Label::kCorrupt) corrupt.add(name, most);
   if (label == Label::kSuspect) suspect.add(name, most);
   if (label == Label::kExposed) exposed->add(name, most);
-  if (label == Label::kUnknown) (unknown ? *unknown : unknown.emplace()).add(name, most);
+  if (label == Label::kUnknown) (unknown ? *unknown : unknown.emplace(Items())).add(name, most);
 }
 
 WhatIf items_by_label(const Catalogue& catalogue, const Verdicts& verdicts, std::size_t most) {

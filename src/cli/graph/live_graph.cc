@@ -1,6 +1,7 @@
 #include "cli/graph/live_graph.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <optional>

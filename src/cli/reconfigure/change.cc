@@ -1,6 +1,7 @@
 #include "cli/reconfigure/change.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

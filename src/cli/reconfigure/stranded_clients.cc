@@ -1,6 +1,7 @@
 #include "cli/reconfigure/stranded_clients.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>

@@ -1,6 +1,7 @@
 #include "cli/snapshot/restored_rules.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 #include <string>
