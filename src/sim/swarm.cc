@@ -5,6 +5,7 @@
 
 #include "common/features.h"
 #include "crypto/sha256.h"
+#include "server/verify/chain_offer.h"
 #include "sim/drawn_limits.h"
 #include "sim/exemptions.h"
 #include "sim/faults/fault_family.h"
@@ -544,6 +545,10 @@ class MechanismDraw {
     limits.total_bytes = std::max(limits.total_bytes, room_for_pack);
     const bool changes = options_.reconfigure || run_.config.epoch_recovery;
     if (changes) limits.total_bytes += 2 * kMostChangeBytes;
+    // Such a site has nobody to ask, and depends on an offer, which holds many changes.
+    if (run_.first_site_loss && !run_.first_site_loss->key_folders_have_chain) {
+      limits.total_bytes += 2 * verify::kMaxOfferBytes;
+    }
     if (run_.restorer) limits.total_bytes = std::max(limits.total_bytes, kRoomForRestoreStep);
     limits.open_updates = power_of_two(4) + users / 2;
     limits.repeats = static_cast<int>(16 * power_of_two(4));

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "server/verify/chain_offer.h"
 #include "sim/testing/clusters.h"
 
 namespace steward::sim {
@@ -63,6 +64,19 @@ TEST(DrawRun, DrawsEpochRecoveryWhateverTheFileSays) {
     modes.insert(mode);
   }
   EXPECT_EQ(modes.size(), 2U);
+}
+
+TEST(DrawRun, ASiteThatLosesItsChainHasRoomForAnOffer) {
+  int checked = 0;
+  for (std::uint64_t seed = 1; seed <= kSeedsToDraw; ++seed) {
+    const DrawnRun drawn = draw_run(test_cluster(1, 4), changing_run(seed));
+    const auto& loss = drawn.first_site_loss;
+    if (!drawn.world.admission || !loss || loss->key_folders_have_chain) continue;
+    replica::Admission admission(*drawn.world.admission);
+    EXPECT_TRUE(admission.admit("guest", verify::kMaxOfferBytes)) << seed;
+    ++checked;
+  }
+  EXPECT_GT(checked, 0);
 }
 
 TEST(DrawRun, TheModelOfAccountabilityAgreesOnLeasesAndReservations) {
