@@ -73,6 +73,13 @@ def add_licences(tree: Path, origins: dict[str, Path]) -> str:
     return "\n".join(rows)
 
 
+def list_links(tree: Path) -> None:
+    """`setup` makes the links from this list, because checksums cover only files."""
+    links = [path for path in sorted(tree.rglob("*")) if path.is_symlink()]
+    (tree / "LINKS").write_text("".join(
+        f"{path.relative_to(tree)}\t{path.readlink()}\n" for path in links))
+
+
 def add_checksums(tree: Path) -> None:
     files = [path for path in sorted(tree.rglob("*")) if path.is_file() and not path.is_symlink()]
     (tree / "SHA256SUMS").write_text("".join(
@@ -94,6 +101,7 @@ def main(prefix: Path, version: str) -> None:
     (tree / "README").write_text((HERE / "README.in").read_text().format(
         version=version, system=platform.freedesktop_os_release()["PRETTY_NAME"], glibc=glibc,
         machine=platform.machine(), contents=add_licences(tree, origins)))
+    list_links(tree)
     add_checksums(tree)
     output_of("tar", "--sort=name", "--owner=0", "--group=0", "--numeric-owner",
               "--mode=u=rwX,go=rX", "-czf", f"{tree.name}.tar.gz", tree.name)

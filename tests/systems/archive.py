@@ -103,6 +103,16 @@ def processes(machine: machines.Machine) -> set[str]:
     return set(machine.run("systemctl show -P MainPID 'steward-*@*'").split()) - {"0"}
 
 
+def check_only_shipped_files_are_copied(machine: machines.Machine) -> None:
+    machine.run("cp -a 'a b' used; cp -a cluster used; cp cluster/operator.tar used/bin\n"
+                "ln -s /root/cluster used/share/keys; used/setup\n"
+                "diff -r --no-dereference 'a b' /usr/local/lib/steward")
+    for name in ("README", "licenses"):
+        machine.run(f"mv used/{name} moved; ln -s /root/moved used/{name}")
+        expect_refusal(machine, "used/setup", "is damaged")
+        machine.run(f"rm used/{name}; mv moved used/{name}")
+
+
 def run_units(tree: Path, machine: machines.Machine) -> None:
     """Runs all three kinds of units through an installation, an upgrade and a removal."""
     section = Section.of(tree.parent, "installing", "Install the relocatable archive")
@@ -130,7 +140,8 @@ def run_units(tree: Path, machine: machines.Machine) -> None:
     machine.run(section.inline("--remove"))
     left = machine.run("find /usr/local -name '*steward*'")
     expect(not left and not processes(machine), f"the removal has left units or files:\n{left}")
-    machine.run("'a b/setup'; systemctl start steward.target")
+    check_only_shipped_files_are_copied(machine)
+    machine.run("systemctl start steward.target")
     expect_count(machine, 3)
     machine.run("systemctl disable --now steward-gateway@home\n"
                 "test ! -L /etc/systemd/system/steward.target.wants/steward-gateway@home.service\n"
