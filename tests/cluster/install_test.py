@@ -183,6 +183,55 @@ class Unpacking(MachinesCase):
             self.assertIn("is damaged", self.install(self.root, "bad.tgz", code=3))
         self.assertEqual(len(files_in(self.root)), 2)
 
+    def test_it_bounds_names_and_decompression(self) -> None:
+        bad = self.directory / "bad"
+        for form in tarfile.PAX_FORMAT, tarfile.GNU_FORMAT:
+            for length, words in (4096, "unexpected member"), (4097, "more than 4096 bytes"):
+                bad.write_bytes(entry("a" * length).tobuf(form) + bytes(1024))
+                self.assertIn(words, self.install(self.root, bad, code=3))
+        padded = (self.directory / self.ARCHIVE).read_bytes() + bytes(32 << 20)
+        bad.write_bytes(gzip.compress(padded, 1))
+        self.assertIn("decompress it first", self.install(self.root, bad, code=3))
+        bad.write_bytes(padded)
+        self.install(self.root, bad)
+
+    def test_it_explains_how_to_pack_a_folder(self) -> None:
+        subprocess.run(["tar", "cf", "bad", self.repack(self.ARCHIVE).stem], cwd=self.directory, check=True)
+        self.assertIn("tar -C FOLDER", self.install(self.root, "bad", code=3))
+
+    def install_folder(self, folder: Path, code: int = 0) -> str:
+        subprocess.run(["tar", "-C", folder, "-cf", self.directory / "packed", "."], check=True)
+        return self.install(self.root, "packed", code=code)
+
+    def test_it_notices_damaged_secrets_without_checksums(self) -> None:
+        folder = self.repack(self.ARCHIVE).with_suffix("")
+        keys = folder / "var/lib/steward/server-0-1/keys"
+        shutil.copy(keys / "site.share", keys / "site-01.share")
+        for name, field in ("site.share", "share"), ("server.key", "seed"), ("site-01.share", "share"):
+            whole = (keys / name).read_text()
+            secret = json.loads(whole)[field]
+            contents = ["", whole[:100], whole.replace(secret, secret[:-1])]
+            if name != "site-01.share":
+                contents.append(whole.replace(secret, secret[:-16] + "0" * 16))
+            if name == "site.share":
+                contents.append((keys / "../../server-0-2/keys/site.share").read_text())
+            for content in contents:
+                (keys / name).write_text(content)
+                self.assertIn(f"0-1/keys/{name} in packed is damaged", self.install_folder(folder, code=3))
+            (keys / name).write_text(whole)
+        self.assertEqual(len(files_in(self.root)), 2)
+
+    def test_it_accepts_protected_secrets_if_they_are_whole(self) -> None:
+        folder = self.repack(self.ARCHIVE).with_suffix("")
+        share = folder / "var/lib/steward/server-0-1/keys/site.share"
+        (self.directory / "keyfile").touch(0o600)
+        (self.directory / "keyfile").write_bytes(os.urandom(32))
+        self.steward("keys", "protect", "--new-keyfile=keyfile", share, share.with_name("server.key"))
+        self.install_folder(folder)
+        self.assertEqual((self.home / "keys/site.share").read_bytes(), share.read_bytes())
+        share.write_bytes(share.read_bytes()[:-9])
+        self.assertIn("is damaged", self.install_folder(folder, code=3))
+
     def test_it_notices_damage_inside_a_file(self) -> None:
         whole = (self.directory / self.ARCHIVE).read_bytes()
         with tarfile.open(self.directory / self.ARCHIVE) as good:

@@ -101,6 +101,10 @@ std::set<std::string> directories_above(const std::map<std::string, TarMember>& 
   return directories;
 }
 
+bool is_nested_cluster_file(const TarMember& member) {
+  return member.path.ends_with(fmt::format("/{}/cluster.toml", kSettingsDirectory));
+}
+
 }  // namespace
 
 Bytes encode_archive(const HostArchive& archive) { return encode_tar(tar_members_of(archive)); }
@@ -111,6 +115,10 @@ Result<HostArchive> decode_archive(BytesView tar) {
   HostArchive archive;
   std::map<std::string, Party> parties;
   for (const TarMember& member : *members) take_tar_member(member, archive, parties);
+  if (archive.settings.empty() && std::ranges::any_of(*members, is_nested_cluster_file)) {
+    return bad_input(
+        "its files are inside a folder, so pack it with `tar -C FOLDER -cf ARCHIVE .`");
+  }
   for (auto& [folder, party] : parties) archive.parties.push_back(std::move(party));
   std::map<std::string, TarMember> expected;
   for (const TarMember& member : tar_members_of(archive)) expected.emplace(member.path, member);

@@ -35,9 +35,10 @@ struct CheckedArchive {
   epochs::Chain chain;
 };
 
-// zlib passes on what is not compressed. The limit applies to the decompressed bytes.
+// zlib passes on what is not compressed. The limits apply to the decompressed bytes.
 Result<Bytes> read_archive_file(const std::string& path, const std::string& source) {
   constexpr std::size_t kLargest = 4 * epochs::kMaxChainBytes;
+  constexpr std::size_t kLargestGzipMiB = 32;
   constexpr unsigned kBlockBytes = 1 << 16;
   const std::unique_ptr<gzFile_s, int (*)(gzFile)> file(
       path == "-" ? gzdopen(::dup(STDIN_FILENO), "rb") : gzopen(path.c_str(), "rbe"), &gzclose);
@@ -50,6 +51,11 @@ Result<Bytes> read_archive_file(const std::string& path, const std::string& sour
     if (got == 0 && state == Z_OK) return content;
     const auto size = static_cast<std::size_t>(std::max(got, 0));
     if (content.size() + size > kLargest) return bad_input(source + " is too large for an archive");
+    if (content.size() + size > (kLargestGzipMiB << 20) && gzdirect(file.get()) == 0) {
+      return bad_input(
+          fmt::format("{} expands to more than {} MiB: if that is right, decompress it first",
+                      source, kLargestGzipMiB));
+    }
     content.append(block.data(), size);
   }
   if (state != Z_ERRNO) return bad_input(source + " is damaged: it cannot be decompressed");
@@ -72,6 +78,11 @@ Result<CheckedArchive> load_archive(const std::string& path) {
   for (const Party& party : archive->parties) {
     if (cluster_id_of(party) != chain->cluster_id()) {
       return refusal(bad_input("its key folders belong to different clusters"));
+    }
+    if (const auto file = damaged_secret_of(party)) {
+      return bad_input(
+          fmt::format("{}/{} in {} is damaged or belongs elsewhere: use the original archive",
+                      party.key_folder(), *file, source));
     }
   }
   if (const auto file = archive->settings.extract("cluster.chain")) {
@@ -240,7 +251,8 @@ class Installation {
           "keep the archive until `steward keys verify` accepts the folder.\n",
           machine_.path(party.key_folder()), archive_.source);
     }
-    if (given || !party.is_member() || (folder && folder->has("server.key"))) return {};
+    const bool has_key = party.keys.contains("server.key") || (folder && folder->has("server.key"));
+    if (has_key || !party.is_member()) return {};
     return bad_input(fmt::format(
         "{} has no key for {}: first move the folder that `steward keys new` has made to {}",
         archive_.source, party.instance, machine_.path(party.key_folder())));

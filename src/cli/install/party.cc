@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include <sstream>
 
 #include "config/address.h"
+#include "crypto/key_file_io.h"
 #include "crypto/key_files.h"
 
 namespace steward::cli {
@@ -20,6 +22,7 @@ namespace {
 class MemoryFile {
  public:
   explicit MemoryFile(BytesView content) : descriptor_(::memfd_create("steward", MFD_CLOEXEC)) {
+    ::fchmod(descriptor_, crypto::kSecretFileMode);
     // The reader reports a file that is missing or too short.
     [[maybe_unused]] const ssize_t written = ::write(descriptor_, content.data(), content.size());
   }
@@ -58,6 +61,31 @@ std::set<std::string> names_with_numbers_of(const epochs::Chain& chain, const Pa
   return names;
 }
 
+// It is empty unless the JSON object has such a field in hexadecimal.
+Bytes hex_field_of(BytesView content, const char* name) {
+  const auto file = nlohmann::json::parse(content, nullptr, /*allow_exceptions=*/false);
+  const auto text = file.find(name);
+  if (text == file.end() || !text->is_string()) return {};
+  return from_hex(text->get<std::string>()).value_or("");
+}
+
+bool is_sound_secret(const Party& party, const std::string& name,
+                     const crypto::ClusterKeys& cluster) {
+  const MemoryFile file(party.key_file(name));
+  const auto facts = crypto::read_key_file_facts(file.path());
+  if (!facts) return false;
+  if (facts->is_protected) return true;
+  if (name == "site.share") {
+    const auto share = crypto::ShareFile::open(file.path(), cluster, {});
+    return share && numbered_instance((*share)->server()) == party.instance;
+  }
+  if (name.ends_with(".share")) return !hex_field_of(party.key_file(name), "share").empty();
+  const auto signer = party.signer();
+  if (!signer) return false;
+  return crypto::is_joining_key(file.path()) || cluster.directory.is_client(signer->public_key()) ||
+         cluster.directory.find_server(signer->public_key()).has_value();
+}
+
 }  // namespace
 
 std::string Party::key_folder() const {
@@ -85,11 +113,8 @@ std::string Party::variable(const std::string& name) const {
 }
 
 std::unique_ptr<crypto::Ed25519Signer> Party::signer() const {
-  const auto file = nlohmann::json::parse(key_file(is_member() ? "server.key" : "client.key"),
-                                          nullptr, /*allow_exceptions=*/false);
-  const auto text = file.find("seed");
-  if (text == file.end() || !text->is_string()) return nullptr;
-  auto signer = crypto::Ed25519Signer::from_seed(from_hex(text->get<std::string>()).value_or(""));
+  const BytesView file = key_file(is_member() ? "server.key" : "client.key");
+  auto signer = crypto::Ed25519Signer::from_seed(hex_field_of(file, "seed"));
   return signer ? std::move(*signer) : nullptr;
 }
 
@@ -141,6 +166,16 @@ std::optional<Bytes> cluster_id_of(const Party& party) {
   const auto keys = crypto::load_cluster_keys(MemoryFile(party.key_file("cluster.pub")).path());
   if (!keys) return std::nullopt;
   return Bytes(keys->directory.cluster_id().str());
+}
+
+std::optional<std::string> damaged_secret_of(const Party& party) {
+  const auto cluster = crypto::load_cluster_keys(MemoryFile(party.key_file("cluster.pub")).path());
+  if (!cluster) return "cluster.pub";
+  for (const auto& [name, content] : party.keys) {
+    const bool is_secret = name.ends_with(".key") || name.ends_with(".share");
+    if (is_secret && !is_sound_secret(party, name, *cluster)) return name;
+  }
+  return std::nullopt;
 }
 
 std::string permanent_name(const epochs::Chain& chain, const Party& party) {

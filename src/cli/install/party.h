@@ -56,6 +56,9 @@ Party gateway_party(const std::string& client, const std::string& site, std::uin
 // Epoch 0, from the contents of a cluster file and of cluster.pub.
 Result<epochs::Chain> first_epoch_from(const std::string& cluster_file, BytesView public_keys);
 std::optional<Bytes> cluster_id_of(const Party& party);
+// The name of a key or share that is malformed, or does not fit the party's cluster.pub. Only the
+// form is checked if the file is encrypted, or was made for a change, which cluster.pub predates.
+std::optional<std::string> damaged_secret_of(const Party& party);
 
 // The permanent name of a server. It is the instance if neither the chain nor the files tell.
 std::string permanent_name(const epochs::Chain& chain, const Party& party);

@@ -14,6 +14,7 @@ namespace steward::cli {
 namespace {
 
 constexpr std::size_t kTarBlock = 512;
+constexpr std::size_t kLongestTarName = 4096;
 
 struct TarField {
   std::size_t offset;
@@ -107,7 +108,7 @@ Result<std::string> path_in_pax_header(BytesView records, bool is_global) {
     const auto digits = static_cast<std::size_t>(read.ptr - records.data());
     const BytesView record = records.substr(0, length);
     const std::size_t equals = record.find('=');
-    if (length > records.size() || equals == BytesView::npos || record[digits] != ' ' ||
+    if (length > records.size() || equals > kLongestTarName || record[digits] != ' ' ||
         !record.ends_with('\n')) {
       return bad_input("it has a damaged pax header");
     }
@@ -135,6 +136,9 @@ bool is_apple_double(const TarMember& member) {
 
 // `long_name` is empty unless the entry before has given the path.
 Result<TarMember> tar_member_of(BytesView header, const std::string& long_name, BytesView content) {
+  if (long_name.size() > kLongestTarName) {
+    return bad_input(fmt::format("it has a name of more than {} bytes", kLongestTarName));
+  }
   TarMember member{long_name.empty() ? path_in_tar_header(header) : long_name,
                    static_cast<TarMember::Type>(header[kTarTypeOffset]), Bytes(content)};
   if (member.type == TarMember::Type::kSymbolicLink) {
