@@ -12,7 +12,6 @@ namespace {
 constexpr Duration kMeasuredTime = 1s;
 constexpr Duration kBrakeCycle = 4 * kMeasuredTime;
 constexpr Duration kBrakeTick = 20ms;
-constexpr Duration kToleratedLinkLag = 250ms;  // beyond a round trip
 
 }  // namespace
 
@@ -25,33 +24,6 @@ std::uint64_t fastest_link_bytes_per_s(const ClusterConfig& config, SiteId from)
     fastest = std::max(fastest, rate);
   }
   return fastest;
-}
-
-bool LinkLag::observe(const std::map<SiteId, site::blink::Link>& links) {
-  bool is_any_behind = false;
-  for (const auto& [to, link] : links) {
-    const auto before = std::exchange(acknowledged_.at(to), link.acknowledged());
-    if (before && *before < link.acknowledged() && lags(to, links)) is_any_behind = true;
-  }
-  return is_any_behind;
-}
-
-bool LinkLag::lags(SiteId to, const std::map<SiteId, site::blink::Link>& links) const {
-  const LinkConfig& path = config_.topology.between(self_, to);
-  const std::uint64_t rate = path.rate_bits_per_s / 8;
-  const std::uint64_t fastest = fastest_link_bytes_per_s(config_, self_);
-  // Braking does not help a link that may be slower than the braked load.
-  if (fastest == 0 || rate <= fastest * 3 / 4) return false;
-  const auto tolerated_ms =
-      static_cast<std::uint64_t>((2 * path.latency + kToleratedLinkLag) / 1ms);
-  const std::uint64_t tolerated = rate * tolerated_ms / 1000;
-  std::size_t sites_ahead = 1;  // This site is one of them.
-  for (const auto& [other, link] : links) {
-    if (!link.silent() && link.queued_bytes() + tolerated < links.at(to).queued_bytes()) {
-      ++sites_ahead;
-    }
-  }
-  return sites_ahead > 1 && sites_ahead >= config_.quorums().quorum();
 }
 
 void Brake::on_ordered(const std::vector<std::size_t>& update_bytes) {

@@ -7,12 +7,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <vector>
 
 #include "common/time.h"
-#include "protocol/site/blink/link.h"
 #include "protocol/site/update_window.h"
 #include "server/step/outbox.h"
 #include "server/step/timer.h"
@@ -23,25 +21,6 @@ namespace steward::ordering {
 // Returns the rate of the fastest link from this site, which no steady load can exceed. The result
 // is 0 if the cluster file leaves the rate of one of those links open.
 std::uint64_t fastest_link_bytes_per_s(const ClusterConfig& config, SiteId from);
-
-// While the load fills all links alike, the queue that an outage has left on one of them never
-// drains. LinkLag notices such a queue.
-class LinkLag {
- public:
-  // `config` outlives this object.
-  LinkLag(const ClusterConfig& config, SiteId self)
-      : config_(config), self_(self), acknowledged_(config.sites.size()) {}
-
-  // Returns whether a site has acknowledged more since the last call, but is far behind a quorum.
-  bool observe(const std::map<SiteId, site::blink::Link>& links);
-
- private:
-  bool lags(SiteId to, const std::map<SiteId, site::blink::Link>& links) const;
-
-  const ClusterConfig& config_;
-  const SiteId self_;
-  std::vector<std::optional<std::uint64_t>> acknowledged_;  // by site
-};
 
 class Brake {
  public:

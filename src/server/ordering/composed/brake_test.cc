@@ -4,8 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
-#include <utility>
 
 namespace steward::ordering {
 namespace {
@@ -99,58 +97,6 @@ TEST_F(BrakeTest, KeepsATimerRunningUntilItsCycleEnds) {
   box_.output().timers.clear();
   brake_.finish_step(false);
   EXPECT_TRUE(box_.output().timers.empty());
-}
-
-class LinkLagTest : public ::testing::Test {
- protected:
-  LinkLagTest() {
-    config_.sites.resize(3);
-    config_.wide = WideProtocol::kPaxos;
-    config_.site_faults = 1;
-    config_.topology.wide.latency = 50ms;
-    config_.topology.wide.rate_bits_per_s = 10'000'000;
-    for (const SiteId to : {1U, 2U}) {
-      for (int i = 0; i < 20; ++i) {
-        site::blink::OutMessage message;
-        message.link_sequence = links_[to].allocate();
-        message.body.resize(64 << 10);
-        links_[to].push(std::move(message));
-      }
-    }
-  }
-
-  bool lags_after_ack(LinkLag& lag, SiteId from, std::uint64_t cumulative) {
-    links_.at(from).acknowledge(cumulative);
-    return lag.observe(links_);
-  }
-
-  ClusterConfig config_;
-  std::map<SiteId, site::blink::Link> links_;
-};
-
-TEST_F(LinkLagTest, NoticesOnlyASiteThatAcknowledgesFarBehindAQuorum) {
-  LinkLag lag(config_, 0);
-  EXPECT_FALSE(lag.observe(links_));
-  EXPECT_FALSE(lags_after_ack(lag, 2, 1));   // Both links are full.
-  EXPECT_FALSE(lags_after_ack(lag, 1, 18));  // Site 2 may have failed.
-  EXPECT_TRUE(lags_after_ack(lag, 2, 2));
-  EXPECT_FALSE(lag.observe(links_));
-  EXPECT_FALSE(lags_after_ack(lag, 2, 14));
-}
-
-TEST_F(LinkLagTest, IgnoresAcknowledgementsFromBeforeItsStart) {
-  links_.at(2).acknowledge(1);
-  LinkLag lag(config_, 0);
-  EXPECT_FALSE(lags_after_ack(lag, 1, 18));
-}
-
-TEST_F(LinkLagTest, IgnoresALinkThatIsSlowerThanTheBrakedLoad) {
-  LinkConfig slow;
-  slow.rate_bits_per_s = 5'000'000;
-  config_.topology.overrides = {{0, 2, slow}};
-  LinkLag lag(config_, 0);
-  EXPECT_FALSE(lags_after_ack(lag, 1, 18));
-  EXPECT_FALSE(lags_after_ack(lag, 2, 2));
 }
 
 }  // namespace

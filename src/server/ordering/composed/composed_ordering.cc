@@ -75,7 +75,6 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
                 state, box),
       router_(epoch, machine_, state.order, queue_, transit_, box),
       early_votes_(epoch.cluster.timeouts.view_change, epoch.cluster.quorums(), machine_, queue_),
-      link_lag_(epoch.cluster, epoch.self.site),
       brake_(window_, box, fastest_link_bytes_per_s(epoch.cluster, epoch.self.site)),
       proposer_(epoch, queue_, window_, flow_, box),
       monitor_(epoch, queue_, transit_, box),
@@ -366,7 +365,7 @@ void ComposedOrdering::finish_step() {
   const std::size_t proposed = machine_.wide_agreement().core().bytes_in_flight();
   window_.limit_to(wire::kBaseWindowBytes + (has_room ? proposed : 0));
   for (const site::LmOutputs& outputs : ordered) brake_.on_ordered(outputs.update_bytes);
-  brake_.finish_step(is_needed_to_brake(link_lag_.observe(machine_.links())));
+  brake_.finish_step(is_needed_to_brake());
   propose();
 
   // 5. The timers run for whatever is still unfinished.
@@ -407,9 +406,9 @@ void ComposedOrdering::skip_convicted_leader() {
 }
 
 // The link to a site that fetches the state has to carry the order as well.
-bool ComposedOrdering::is_needed_to_brake(bool does_link_lag) const {
-  if (!is_paced() || machine_.leader_site() != epoch_.self.site) return false;
-  return does_link_lag || std::ranges::any_of(machine_.links(), [this](const auto& entry) {
+bool ComposedOrdering::is_needed_to_brake() const {
+  return is_paced() && machine_.leader_site() == epoch_.self.site &&
+         std::ranges::any_of(machine_.links(), [this](const auto& entry) {
            const auto& [site, link] = entry;
            return link.queued_bytes() > window_.most_shared_bytes() &&
                   state_.transfers.is_fetched_by(site);

@@ -83,7 +83,7 @@ class ComposedOrdering final : public Ordering {
   void propose();
   void expect_work();
   void judge_speed(const std::vector<site::LmOutputs>& ordered);
-  bool is_needed_to_brake(bool does_link_lag) const;
+  bool is_needed_to_brake() const;
   bool is_paced() const { return state_.order.rules().has(Feature::kPace); }
   bool is_current() const { return !catch_up_.lags() && !recovery_.is_unsure(); }
 
@@ -119,7 +119,6 @@ class ComposedOrdering final : public Ordering {
   // What waits to be ordered, and the leader that has to order it.
   UpdateRouter router_;
   EarlyVotes early_votes_;
-  LinkLag link_lag_;
   Brake brake_;
   Proposer proposer_;
   LeaderMonitor monitor_;
