@@ -18,7 +18,6 @@ dependencies:
   - cli11
   - expat
   - fmt
-  - jemalloc
   - libboost-headers >=1.81
   - libprotobuf
   - libsodium

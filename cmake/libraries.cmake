@@ -70,9 +70,6 @@ _steward_module(mpfr mpfr)
 _steward_module(sodium libsodium)
 # Its CMake package would also ask for the libraries of the parts that are not used.
 _steward_module(prometheus prometheus-cpp-core)
-if(NOT STEWARD_SANITIZE AND NOT STEWARD_FUZZ)
-  _steward_plain_library(STEWARD_JEMALLOC_LIBRARY jemalloc)
-endif()
 _steward_insist("for building Steward" --build)
 
 if(STEWARD_TESTS)

@@ -41,7 +41,12 @@ if(STEWARD_MOLD AND NOT DEFINED ENV{STEWARD_CONDA})
 endif()
 # Messages are many small allocations: the simulator takes a third less time than with the C
 # library's. Sanitizers bring their own, and so do programs that use the library.
-if(NOT STEWARD_SANITIZE AND NOT STEWARD_FUZZ)
+find_library(STEWARD_JEMALLOC_LIBRARY jemalloc)
+if(STEWARD_JEMALLOC_LIBRARY)
+  # Some builds, such as conda-forge's, replace `free` but not `aligned_alloc`, and so crash in Asio.
+  file(STRINGS ${STEWARD_JEMALLOC_LIBRARY} _jemalloc_is_complete REGEX "^aligned_alloc$")
+endif()
+if(_jemalloc_is_complete AND NOT STEWARD_SANITIZE AND NOT STEWARD_FUZZ)
   target_link_libraries(steward_options INTERFACE
     $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:${STEWARD_JEMALLOC_LIBRARY}>)
 endif()
