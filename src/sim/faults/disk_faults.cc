@@ -29,6 +29,11 @@ bool is_in_quarantine(Machine& host) {
                             : stored->is_blank();
 }
 
+bool is_in_first_quarantine(Machine& host) {
+  const auto stored = step::layout::load(host.disk());
+  return host.epoch() == 0 && stored && stored->is_blank() && is_in_quarantine(host);
+}
+
 }  // namespace
 
 void DiskFaults::apply(const Backup& fault) {
@@ -296,9 +301,12 @@ void DiskFaults::stop_victims(const LoseDisks& fault) {
 // The checker hears only of single servers, so it goes on holding the site to all that it has said.
 void DiskFaults::replace_disks_of_victims(const LoseDisks& fault) {
   const std::set<ServerId> victims(doomed_->victims.begin(), doomed_->victims.end());
+  // A server that has never left its first quarantine has nothing to forget, and only starts late.
+  std::set<ServerId> forgetful;
   for (const ServerId id : victims) {
     Machine& victim = cluster_.machine(id);
     supervisor_.crash(victim);
+    if (lost_.contains(id) || !is_in_first_quarantine(victim)) forgetful.insert(id);
     if (fault.fates.at(id.server) == LoseDisks::Fate::kRestored) {
       victim.restore();
       victim.declare_restored();
@@ -324,7 +332,7 @@ void DiskFaults::replace_disks_of_victims(const LoseDisks& fault) {
     doomed_->new_in_epoch = now.number;
     return checker.site_lost_memory(fault.site);
   }
-  watch_quarantine(now.number);
+  if (!are_tolerated(forgetful, {fault.site, 0})) watch_quarantine(now.number);
 }
 
 void DiskFaults::watch_quarantine(std::uint32_t epoch) {
