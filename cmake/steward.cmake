@@ -51,18 +51,34 @@ if(_jemalloc_is_complete AND NOT STEWARD_SANITIZE AND NOT STEWARD_FUZZ)
     $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:${STEWARD_JEMALLOC_LIBRARY}>)
 endif()
 
+# With g++ 14, -O2 implies two options for x86, and a precompiled header is ignored unless its users
+# agree on them.
+include(CheckCXXCompilerFlag)
+check_cxx_compiler_flag(-munroll-only-small-loops STEWARD_HAS_SMALL_LOOPS)
+
+# _steward_optimise_less(TARGET LEVEL CONFIGURATIONS). Clang keeps one level, because it refuses a
+# header that was precompiled at another.
+function(_steward_optimise_less target level configurations)
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    return()
+  endif()
+  target_compile_options(${target} PRIVATE $<$<CONFIG:${configurations}>:${level}>)
+  if(STEWARD_HAS_SMALL_LOOPS)
+    target_compile_options(${target} PRIVATE
+      "$<$<CONFIG:Release>:-munroll-only-small-loops;-mvzeroupper>")
+  endif()
+endfunction()
+
 # steward_cold(TARGET), or COLD below: little time is spent in its code, so little is spent on
 # optimising it. Not less than -O1: the linker may take its copy of a template for the whole program.
-# Clang keeps one level, because it refuses a header that was precompiled at another.
 function(steward_cold target)
-  target_compile_options(${target} PRIVATE $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:-O1>)
+  _steward_optimise_less(${target} -O1 Release)
 endfunction()
 
 # steward_test_code(TARGET SET): it only drives what is tested, with this set of precompiled.cmake.
 function(steward_test_code target set)
   steward_headers(${target} ${set}_test)
-  target_compile_options(${target} PRIVATE
-    $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release,RelWithDebInfo>>:-Og>)
+  _steward_optimise_less(${target} -Og Release,RelWithDebInfo)
   target_link_libraries(${target} PRIVATE steward_options GTest::gtest)
 endfunction()
 
