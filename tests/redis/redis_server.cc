@@ -1,6 +1,7 @@
 #include "redis_server.h"
 
 #include <fcntl.h>
+#include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <signal.h>
@@ -12,6 +13,7 @@
 #include <unistd.h>
 
 #include <chrono>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <limits>
@@ -29,6 +31,25 @@ int connect_to(int family, const Address& address, const timeval& limit) {
     return socket;
   ::close(socket);
   return -1;
+}
+
+// It is empty if there is no such program.
+std::string version_of_redis() {
+  std::FILE* const output = ::popen("redis-server --version", "r");
+  if (output == nullptr) return "";
+  std::string text(256, '\0');
+  text.resize(std::fread(text.data(), 1, text.size(), output));
+  ::pclose(output);
+  return text;
+}
+
+// The tests compare replies byte for byte, and other versions of Redis word many differently.
+void skip_unless_redis_7_0() {
+  const std::string version = version_of_redis();
+  if (version.empty() || version.find(" v=7.0.") != std::string::npos) return;
+  [&] { GTEST_SKIP() << "This comparison needs redis-server 7.0, but found " << version; }();
+  // GoogleTest ends the test at this exception, and reports nothing further.
+  throw ::testing::AssertionException({::testing::TestPartResult::kSkip, __FILE__, __LINE__, ""});
 }
 
 }  // namespace
@@ -88,6 +109,7 @@ Bytes RawClient::say(const std::string& lines) {
 }
 
 RedisServer::RedisServer(const std::string& password) {
+  skip_unless_redis_7_0();
   char path[] = "/tmp/steward-redis-XXXXXX";
   if (::mkdtemp(path) == nullptr) return;
   directory_ = path;
