@@ -143,6 +143,8 @@ class ShiftedNumbers(ClusterCase):
                         self.cluster.command("gone"), [steward, "keys", "new", *keys, "--out=unused"]):
             self.assertIn("leave out --site",
                           self.output([*command, "--site=1", "--server=0.2"], BAD_INPUT))
+        self.assertIn("give a number", self.output(
+            [steward, "keys", "new", *keys, "--out=unused", "--site=0", "--server=x"], BAD_ARGUMENTS))
         self.assertIn("is the key of server 0.2", self.output([*server, "--server=0.1"], BAD_INPUT))
 
     def test_wrong_names_are_refused(self) -> None:

@@ -21,12 +21,16 @@ struct NewKeyFlags {
   std::optional<std::uint64_t> site;
   ServerIndex server = 0;
   bool has_server = false;
+  std::optional<Error> bad_argument;
 };
 
 // Reads a --server such as 0.2, which also gives the site.
 Result<ServerIndex> take_both_numbers(const std::string& text, NewKeyFlags& flags) {
   const std::optional<ServerId> id = process::server_number(text);
-  if (!id) return bad_input("--server " + text + ": give a number such as 0.2");
+  if (!id) {
+    flags.bad_argument = bad_input("--server " + text + ": give a number such as 2 or 0.2");
+    return ServerIndex{0};
+  }
   if (flags.site && *flags.site != id->site) {
     return bad_input("--server " + text + " belongs to another site; leave out --site");
   }
@@ -75,6 +79,11 @@ void add_keys_new(process::Verb keys, int& exit_code) {
       .excludes(site)
       .excludes(server);
   verb.callback([flags, server, &exit_code] {
+    if (flags->bad_argument) {
+      process::report(*flags->bad_argument);
+      exit_code = process::kExitBadArguments;
+      return;
+    }
     flags->has_server = !server.typed().empty();
     const Status status = make_new_key(*flags);
     exit_code = status ? process::kExitOk : process::report(status.error());
