@@ -5,7 +5,7 @@
              user in a bare Debian 12 without a network; it needs micromamba
 
 Each leaves its program as build/systems/steward-NAME, for mixed.py. The root is kept, so that the
-next run compiles only what has changed.
+next run compiles only what has changed. `tools/soak mixed` first brings both programs up to date.
 """
 
 import argparse
@@ -23,6 +23,15 @@ CHECKOUT = "srv/steward"
 PROGRAM = f"{CHECKOUT}/build/release/src/cli/steward"
 
 
+def remove_deleted_sources(checkout: Path) -> None:
+    for top in checkout.glob("*"):
+        if top.name == "build":
+            continue
+        for copy in [top, *top.rglob("*")]:
+            if copy.is_file() and not (SOURCE / copy.relative_to(checkout)).exists():
+                copy.unlink()
+
+
 def prepare_root(name: str, codename: str, supplied_archives: str) -> Path:
     """Returns a root with the present sources, and with these archives of build/deps."""
     root = PLACE / f"build-{name}"
@@ -30,6 +39,7 @@ def prepare_root(name: str, codename: str, supplied_archives: str) -> Path:
         roots.copy_root(roots.bare_root(codename), root)
     listed = subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard"], cwd=SOURCE,
                                      text=True).splitlines()
+    remove_deleted_sources(root / CHECKOUT)
     archives = (SOURCE / "build" / "deps").glob(supplied_archives)
     for file in [*(SOURCE / path for path in listed), *archives]:
         copy = root / CHECKOUT / file.relative_to(SOURCE)
