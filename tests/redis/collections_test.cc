@@ -56,6 +56,7 @@ INSTANTIATE_TEST_SUITE_P(Resp, Collections, testing::Values("2", "3"),
                          [](const auto& protocol) { return protocol.param; });
 
 TEST_P(Collections, EveryCommandOnEveryType) {
+  skip_unless_redis_7_0("the digits of scores");
   compare_directed("typical");
   both.expect_all_commands_used();
   std::set<Bytes> names = {"watch", "delifeq", "getany"};  // They have tests of their own below.
@@ -66,22 +67,45 @@ TEST_P(Collections, EveryCommandOnEveryType) {
   }
 }
 
-TEST_P(Collections, RepliesInTransactions) { compare_directed("typical", Within::kTransaction); }
-TEST_P(Collections, RepliesInScripts) { compare_directed("typical", Within::kScript); }
+TEST_P(Collections, RepliesInTransactions) {
+  skip_unless_redis_7_0("the digits of scores");
+  compare_directed("typical", Within::kTransaction);
+}
+TEST_P(Collections, RepliesInScripts) {
+  skip_unless_redis_7_0("the digits of scores");
+  compare_directed("typical", Within::kScript);
+}
 TEST_P(Collections, EdgesOfHashes) { compare_directed("hashes"); }
 TEST_P(Collections, EdgesOfSets) { compare_directed("sets"); }
-TEST_P(Collections, EdgesOfLists) { compare_directed("lists"); }
-TEST_P(Collections, EdgesOfSortedSets) { compare_directed("sorted-sets"); }
-TEST_P(Collections, EdgesOfScans) { compare_directed("scans"); }
-TEST_P(Collections, RandomOnSmallOnes) { compare_small(4000); }
-TEST_P(Collections, RandomOnLargeOnes) { compare_large(1); }
+TEST_P(Collections, EdgesOfLists) {
+  skip_unless_redis_7_0("its replies to extreme indexes and counts");
+  compare_directed("lists");
+}
+TEST_P(Collections, EdgesOfSortedSets) {
+  skip_unless_redis_7_0("the digits of scores");
+  compare_directed("sorted-sets");
+}
+TEST_P(Collections, EdgesOfScans) {
+  skip_unless_redis_7_0("the cursors that it accepts");
+  compare_directed("scans");
+}
+TEST_P(Collections, RandomOnSmallOnes) {
+  skip_unless_redis_7_0("the digits of scores");
+  compare_small(4000);
+}
+TEST_P(Collections, RandomOnLargeOnes) {
+  skip_unless_redis_7_0("the digits of scores");
+  compare_large(1);
+}
 
 TEST_P(Collections, LongRandomOnSmallOnes) {
+  skip_unless_redis_7_0("the digits of scores");
   compare_small(60'000);
   both.expect_all_commands_used();
 }
 
 TEST_P(Collections, LongRandomOnLargeOnes) {
+  skip_unless_redis_7_0("the digits of scores");
   compare_large(16);
   both.expect_all_commands_used();
 }
@@ -130,6 +154,7 @@ TEST_P(Collections, KeysAreFoundAlike) {
 }
 
 TEST_P(Collections, EveryCommandOfRedisIsDescribedAlike) {
+  skip_unless_redis_7_0("its set of commands and their arguments");
   Pair pair;
   Differences differences;
   pair.expect_equal(encode({"hello", GetParam()}));
@@ -229,6 +254,7 @@ TEST_F(CollectionUsers, ExpiredCollectionsLeaveNoMembers) {
 }
 
 TEST_F(CollectionUsers, CommandsAreRefusedAsByRedis) {
+  skip_unless_redis_7_0("the wording of NOPERM");
   CommandForms forms({"directed", "permissions"});
   Twin one = twin();
   for (const std::string rule :

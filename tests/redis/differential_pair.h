@@ -62,7 +62,7 @@ class Pair {
     redis_.send(bytes);
     const Bytes theirs = closing() ? redis_.receive_all() : redis_.receive(mine.size(), "");
     ASSERT_EQ(std::regex_replace(mine, id_field, "\r\nid\r\n:7\r\n"),
-              std::regex_replace(theirs, id_field, "\r\nid\r\n:7\r\n"))
+              std::regex_replace(with_hello_of_7_0(theirs), id_field, "\r\nid\r\n:7\r\n"))
         << "for: " << bytes.substr(0, 2000);
   }
 

@@ -118,6 +118,7 @@ TEST_F(Differential, RandomPipelines) {
 
 // Every reply of a conversation with the connection itself.
 TEST_F(Differential, ConnectionCommands) {
+  skip_unless_redis_7_0("its reply to a pipelined HELLO with a wrong password");
   const std::vector<std::string> lines = {"PING",
                                           "ping a",
                                           "PING a b",
@@ -264,6 +265,7 @@ TEST_F(Differential, InfoOfEveryCommandWithOneKey) {
 
 // What strangers hear, and how they become known.
 TEST_F(Differential, Passwords) {
+  skip_unless_redis_7_0("the wording of NOAUTH");
   const RedisServer locked("open sesame");
   const std::string path = testing::TempDir() + "/steward_differential_password";
   std::ofstream(path) << "open sesame\n";
@@ -382,6 +384,7 @@ TEST_F(Differential, PatternsMatchAlike) {
 }
 
 TEST_F(Differential, ScanRefusesAlike) {
+  skip_unless_redis_7_0("the cursors that it accepts");
   Pair pair;
   for (const Words& words : std::vector<Words>{{"scan"},
                                                {"scan", "x"},

@@ -135,6 +135,7 @@ TEST_F(LaterCommands, TimesToLive) {
 }
 
 TEST_F(LaterCommands, Scripts) {
+  skip_unless_redis_7_0("the digits of floating-point numbers");
   Pair pair;
   for (const std::string source : {
            "return {KEYS[1], ARGV[1], #KEYS, #ARGV}",
@@ -207,6 +208,7 @@ TEST_F(LaterCommands, TheCacheOfScripts) {
 }
 
 TEST_F(LaterCommands, WhatRedisHasAndStewardLacksIsNamedAsUnsupported) {
+  skip_unless_redis_7_0("its set of commands");
   Pair pair;
   static const std::regex name_line("\r\n([a-z_]+)\r\n");
   const Bytes names = pair.redis("COMMAND LIST\r\n");

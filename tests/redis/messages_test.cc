@@ -186,6 +186,7 @@ TEST_F(Messages, RandomAlternationsGetExactlyTheMessagesThatCountedThem) {
 }
 
 TEST_F(Messages, CommandsBehindOneThatTheServersRefuseAreAnsweredAsByRedis) {
+  skip_unless_redis_7_0("the wording of NOPERM");
   on_gateway_thread([this] { backend_.withhold_rules(true); });
   set_user_in_both("default", "resetchannels &a");
   Twin one = twin();

@@ -8,6 +8,7 @@ namespace {
 using Acl = TwinTest;
 
 TEST_F(Acl, LoginsAreAnsweredAsByRedis) {
+  skip_unless_redis_7_0("the wording of NOPERM");
   set_user_in_both("ann", "on >one >two ~a* +@all");
   set_user_in_both("bob", "on nopass ~b* +@all");
   set_user_in_both("eve", "off >one ~* +@all");
@@ -28,6 +29,7 @@ TEST_F(Acl, LoginsAreAnsweredAsByRedis) {
 }
 
 TEST_F(Acl, CommandsAreRefusedAsByRedis) {
+  skip_unless_redis_7_0("the wording of NOPERM");
   const std::string commands =
       "SET @ 1;GET @;SET @ 2 GET;SETNX @ 1;SETEX @ 900 1;PSETEX @ 900000 1;GETSET @ 1;MGET a @;"
       "MSET a 1 @ 1;MSETNX @ 1;APPEND @ 1;SETRANGE @ 0 1;GETRANGE @ 0 1;STRLEN @;INCR @;DECR @;"
@@ -57,6 +59,7 @@ TEST_F(Acl, CommandsAreRefusedAsByRedis) {
 }
 
 TEST_F(Acl, RulesAndRefusalsAreShownAsByRedis) {
+  skip_unless_redis_7_0("ACL LIST and the wording of NOPERM");
   set_user_in_both("ann", "on nopass ~a* %R~r &c +@all -echo");
   set_user_in_both("bob", "off");
   for (const std::string protocol : {"2", "3"}) {

@@ -17,6 +17,7 @@
 #include <cstring>
 #include <filesystem>
 #include <limits>
+#include <regex>
 #include <thread>
 
 namespace steward::test {
@@ -43,16 +44,33 @@ std::string version_of_redis() {
   return text;
 }
 
-// The tests compare replies byte for byte, and other versions of Redis word many differently.
-void skip_unless_redis_7_0() {
-  const std::string version = version_of_redis();
-  if (version.empty() || version.find(" v=7.0.") != std::string::npos) return;
-  [&] { GTEST_SKIP() << "This comparison needs redis-server 7.0, but found " << version; }();
+// A missing program is not another version, so the tests that need it fail.
+bool redis_is_another_version() {
+  static const std::string version = version_of_redis();
+  return !version.empty() && version.find(" v=7.0.") == std::string::npos;
+}
+
+}  // namespace
+
+void skip_unless_redis_7_0(std::string_view difference) {
+  if (!redis_is_another_version()) return;
+  [&] {
+    GTEST_SKIP() << "This comparison needs redis-server 7.0, because Redis 8 differs in "
+                 << difference << ". Found " << version_of_redis();
+  }();
   // GoogleTest ends the test at this exception, and reports nothing further.
   throw ::testing::AssertionException({::testing::TestPartResult::kSkip, __FILE__, __LINE__, ""});
 }
 
-}  // namespace
+Bytes with_hello_of_7_0(const Bytes& replies) {
+  if (!redis_is_another_version()) return replies;
+  static const std::regex version(R"((\nredis\r\n\$7\r\nversion\r\n)\$\d+\r\n[\d.]+)");
+  // The description of each module ends with its empty list of arguments.
+  static const std::regex modules(
+      R"(\nmodules\r\n\*[1-9]\r\n(?:(?:\*8|%4)\r\n(?:.*\r\n){12}args\r\n\*0\r\n)+)");
+  return std::regex_replace(std::regex_replace(replies, version, "$1$$6\r\n7.0.15"), modules,
+                            "\nmodules\r\n*0\r\n");
+}
 
 RawClient::RawClient(const std::string& unix_path) {
   sockaddr_un address{};
@@ -109,7 +127,6 @@ Bytes RawClient::say(const std::string& lines) {
 }
 
 RedisServer::RedisServer(const std::string& password) {
-  skip_unless_redis_7_0();
   char path[] = "/tmp/steward-redis-XXXXXX";
   if (::mkdtemp(path) == nullptr) return;
   directory_ = path;

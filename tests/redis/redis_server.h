@@ -6,10 +6,19 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "common/bytes.h"
 
 namespace steward::test {
+
+// Ends the calling test as skipped if redis-server is not 7.0, the version that the gateway
+// follows. `difference` names what Redis 8 answers differently in that test.
+void skip_unless_redis_7_0(std::string_view difference);
+
+// Returns Redis' replies with the version and the modules of 7.0 in each reply to HELLO. It changes
+// nothing if redis-server is 7.0.
+Bytes with_hello_of_7_0(const Bytes& replies);
 
 // A stream socket, blocking, with a limit on every wait.
 class RawClient {

@@ -21,7 +21,8 @@ inline testing::AssertionResult has(const Bytes& text, BytesView part) {
 // One connection to each of the two.
 struct Twin {
   void expect_same(const std::string& lines) {
-    EXPECT_EQ(comparable(ours.say(lines)), comparable(redis.say(lines))) << "for: " << lines;
+    EXPECT_EQ(comparable(ours.say(lines)), comparable(with_hello_of_7_0(redis.say(lines))))
+        << "for: " << lines;
   }
   // A message that the gateway sends too many shows in the next comparison.
   void expect_same_messages(const std::string& cause) {
