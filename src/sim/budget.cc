@@ -10,20 +10,48 @@
 namespace steward::sim {
 namespace {
 
+constexpr std::uint64_t kBudgetGib = std::uint64_t{1} << 30;
 // These budgets are for a run of at most the following size.
-constexpr Budget kLightBudget{.events = 6'000'000, .bytes = std::uint64_t{1} << 30};
-constexpr Budget kBulkBudget{.events = 12'000'000, .bytes = std::uint64_t{3} << 30};
+constexpr Budget kLightBudget{.events = 6'000'000, .bytes = kBudgetGib, .stored_bytes = kBudgetGib};
+constexpr Budget kBulkBudget{
+    .events = 12'000'000, .bytes = 3 * kBudgetGib, .stored_bytes = kBudgetGib};
 // Without a profile, a calm cluster may run at its full rate all the time.
-constexpr Budget kFullBudget{.events = 30'000'000, .bytes = std::uint64_t{6} << 30};
+constexpr Budget kFullBudget{
+    .events = 30'000'000, .bytes = 6 * kBudgetGib, .stored_bytes = 6 * kBudgetGib};
 constexpr std::uint64_t kBudgetedMembers = 16;
 constexpr std::uint64_t kBudgetedClients = 5;
 constexpr Duration kBudgetedDuration = 10s;
+constexpr std::uint64_t kEventsBetweenDiskChecks = 10'000;  // A check visits every stored pair.
 
 // A phase may be in any of its loops when the budget runs out, and an exception ends them all.
 class BudgetExhausted : public std::exception {};
 
 std::uint64_t units_needed(std::uint64_t amount, std::uint64_t unit) {
   return std::max<std::uint64_t>(1, (amount + unit - 1) / unit);
+}
+
+// The checker and its reference models hold the history too, so the fullest disk counts again.
+std::uint64_t bytes_on_disks(const World& world) {
+  constexpr std::uint64_t kCopiesOfChecker = 3;
+  std::uint64_t total = 0;
+  std::uint64_t fullest = 0;
+  for (const auto& [id, machine] : world.machines()) {
+    const std::uint64_t bytes = machine->disk().bytes();
+    total += bytes;
+    fullest = std::max(fullest, bytes);
+  }
+  return total + kCopiesOfChecker * fullest;
+}
+
+// Returns the part of the budget that has run out, or nothing.
+std::string exhausted_part(const Budget& budget, World& world) {
+  const std::uint64_t events = world.events().executed();
+  if (events >= budget.events) return fmt::format("{} events", budget.events);
+  if (world.received_bytes() >= budget.bytes) return fmt::format("{} bytes", budget.bytes);
+  if (events % kEventsBetweenDiskChecks == 0 && bytes_on_disks(world) >= budget.stored_bytes) {
+    return fmt::format("{} bytes of disk", budget.stored_bytes);
+  }
+  return "";
 }
 
 std::string describe_oldest_request(const World& world) {
@@ -50,19 +78,18 @@ Budget budget_of(const ClusterConfig& config, const RunOptions& options) {
   const Budget& heavy = options.profile == Profile::kBulk ? kBulkBudget : kFullBudget;
   const Budget& unit = is_light(options.profile) ? kLightBudget : heavy;
   return {.events = options.max_events.value_or(scale * unit.events),
-          .bytes = options.max_bytes.value_or(scale * unit.bytes)};
+          .bytes = options.max_bytes.value_or(scale * unit.bytes),
+          .stored_bytes = options.max_bytes.value_or(scale * unit.stored_bytes)};
 }
 
 void run_within(const Budget& budget, World& world, const std::function<void()>& phases) {
-  const auto lacks_events = [&] { return world.events().executed() >= budget.events; };
   world.before_each_event([&] {
-    if (lacks_events() || world.received_bytes() >= budget.bytes) throw BudgetExhausted();
+    if (!exhausted_part(budget, world).empty()) throw BudgetExhausted();
   });
   try {
     phases();
   } catch (const BudgetExhausted&) {
-    const std::string spent = lacks_events() ? fmt::format("{} events", budget.events)
-                                             : fmt::format("{} bytes", budget.bytes);
+    const std::string spent = exhausted_part(budget, world);
     world.checker().violation(fmt::format(
         "budget: the run has spent its {} at {:.1f} s, in the phase '{}'; {}", spent,
         to_ms(world.now()) / 1e3, world.phases().back().name, describe_oldest_request(world)));

@@ -12,6 +12,8 @@ namespace steward::sim {
 struct Budget {
   std::uint64_t events = 0;
   std::uint64_t bytes = 0;  // These are the bytes that servers have received.
+  // The simulated disks together may hold so much. A run keeps each byte of its records twice.
+  std::uint64_t stored_bytes = UINT64_MAX;
 };
 
 // Unless the options name a limit, it grows with the cluster, the duration and the clients.

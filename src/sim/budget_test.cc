@@ -43,6 +43,15 @@ TEST(RunBudget, CountsBytes) {
   EXPECT_LT(run_without_quorum(options).received_bytes, 2000U);
 }
 
+TEST(RunBudget, CountsWhatTheDisksHold) {
+  expect_violation("budget: the run has spent its 20000 bytes of disk");
+  const auto world = World::make(test_cluster(1, 4), {}).value();
+  world->start_clients();
+  run_within({.events = 1 << 20, .bytes = 1 << 30, .stored_bytes = 20'000}, *world,
+             [&] { world->run_for(60s); });
+  EXPECT_GT(world->checker().updates_executed(), 0U);
+}
+
 TEST(RunBudget, EndsEventsThatTakeNoVirtualTime) {
   expect_violation("budget:");
   const auto world = World::make(test_cluster(1, 4), {}).value();

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
+#include <deque>
 #include <utility>
 #include <vector>
 
@@ -19,7 +21,7 @@ class MemoryTape final : public Tape, public BackgroundReads {
     const auto pieces = store.scan(kPrefix);
     if (!pieces) return pieces.error();
     auto tape = std::make_shared<MemoryTape>();
-    for (const auto& [key, piece] : *pieces) tape->bytes_ += piece;
+    for (const auto& [key, piece] : *pieces) tape->append(piece);
     if (tape->bytes_.size() < span.end - span.first) return lost();
     tape->first_ = span.end - tape->bytes_.size();
     tape->cold_end_ = span.end;
@@ -36,29 +38,34 @@ class MemoryTape final : public Tape, public BackgroundReads {
     std::uint64_t kept = first;
     const auto behind = pairs.upper_bound(key_of(end));
     if (behind != pairs.lower_bound(key_of(0))) kept = read_u64(std::prev(behind)->first, 1);
-    if (kept < end) pairs[key_of(end)] = tape.bytes_.substr(kept - tape.first_, end - kept);
+    if (kept < end) {
+      Bytes& piece = pairs[key_of(end)];
+      piece.resize(end - kept);
+      const bool is_there = tape.copy(kept, piece);
+      STEWARD_CHECK(is_there);
+    }
     tape.drop_before(first);
   }
 
   void append(BytesView bytes) override {
-    bytes_ += bytes;
+    bytes_.insert(bytes_.end(), bytes.begin(), bytes.end());
     run_jobs();
   }
   Status read(std::uint64_t address, Bytes& into) override {
     if (observer_) observer_(address);
-    const std::uint64_t offset = address - first_;
-    if (offset > bytes_.size() || bytes_.copy(into.data(), into.size(), offset) < into.size())
-      return lost();
+    if (!copy(address, into)) return lost();
     return {};
   }
   void release(TapeSpan gap) override {
+    STEWARD_CHECK(gap.end <= first_ + bytes_.size());
     const std::uint64_t from = std::max({gap.first, first_, released_});
-    if (from < gap.end) std::fill_n(&byte_at(from), (released_ = gap.end) - from, '\0');
+    if (from < gap.end) std::fill(position_of(from), position_of(released_ = gap.end), '\0');
   }
   Status sync(TapeSpan /*span*/) override { return {}; }
   void drop_before(std::uint64_t first) override {
     STEWARD_CHECK(first >= first_);
-    bytes_.erase(0, first - std::exchange(first_, first));
+    bytes_.erase(bytes_.begin(), position_of(first));
+    first_ = first;
   }
 
   // It is cold while it holds bytes from before it was opened, as after the start of a machine.
@@ -87,6 +94,16 @@ class MemoryTape final : public Tape, public BackgroundReads {
   static constexpr std::size_t kMostJobs = 256;
 
   char& byte_at(std::uint64_t address) { return bytes_.at(address - first_); }
+  std::deque<char>::iterator position_of(std::uint64_t address) {
+    return bytes_.begin() +
+           static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(address - first_, bytes_.size()));
+  }
+  bool copy(std::uint64_t address, Bytes& into) {
+    const std::uint64_t offset = address - first_;
+    if (offset > bytes_.size() || bytes_.size() - offset < into.size()) return false;
+    std::copy(position_of(address), position_of(address + into.size()), into.data());
+    return true;
+  }
 
   static Bytes key_of(std::uint64_t end_of_piece) {
     Bytes key(kPrefix);
@@ -98,7 +115,7 @@ class MemoryTape final : public Tape, public BackgroundReads {
   std::uint64_t first_ = 0;
   std::uint64_t released_ = 0;  // the end of the last gap, which was wiped
   std::uint64_t cold_end_ = 0;
-  Bytes bytes_;
+  std::deque<char> bytes_;  // A growing string would take several times its size.
   std::vector<Job> jobs_;
   std::function<void(std::uint64_t)> observer_;
 };

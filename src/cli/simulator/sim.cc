@@ -263,7 +263,7 @@ void add_profile_options(process::Verb verb, Flags& flags, const process::Option
                   "Fail a run that needs more events. The default grows with the cluster,\n"
                   "the duration and the users");
   verb.add_option("--max-bytes", flags.max_bytes,
-                  "Fail a run whose servers receive more bytes, with a similar default");
+                  "Fail a run whose servers receive or store more bytes, with a similar default");
 }
 
 }  // namespace
