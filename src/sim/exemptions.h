@@ -29,6 +29,12 @@ inline bool site_survives_loss(const SiteConfig& site, std::size_t lost, std::si
   return lost == 0 || lost > site.faults || lost + other_faulty <= site.faults;
 }
 
+// Bound f: a server that is wiped in its first quarantine has nothing to forget, and only starts
+// late.
+inline bool loss_is_late_start(bool is_in_first_quarantine, bool is_declared_copy) {
+  return is_in_first_quarantine && !is_declared_copy;
+}
+
 // Bound f: a run with Byzantine servers may have f of them in each site. It therefore gets no
 // lasting fault, no lost voter, no wrong clock and no lost key share.
 inline bool has_room_for_lasting_fault(bool has_byzantine_servers) {
@@ -145,6 +151,13 @@ inline bool need_not_retire(bool is_executor, bool is_site_removed) {
 }
 inline bool gets_chain_from_operator(bool knows_a_member) { return !knows_a_member; }
 
+// "A readmitted site can lack a key share", so it loses no other until it has recovered that one.
+inline bool share_loss_waits_for_shares(bool site_has_lost_disks) { return site_has_lost_disks; }
+
+// "A change fails on a very slow cluster". The operator waits no longer for a site than the command
+// does, but then repeats the step.
+inline constexpr Duration kLongestPatienceWithSite = 20s;
+
 // "An older cluster version keeps its faults": a run draws a mechanism only if its first version
 // can bear it, so such a mechanism is untested after a raise too. Changes of the configuration and
 // leases wait for the raise instead.
@@ -233,6 +246,12 @@ inline bool waits_for_lapses(const ClusterConfig& config) {
   std::size_t members = 0;
   for (const SiteConfig& site : config.sites) members += site.members();
   return members <= 5;
+}
+
+// A site that has lost its chain depends on an offer, for which the real limits of admission always
+// have room. With that room, a drawn limit on the total hardly binds.
+inline bool admission_has_room_for_offer(bool key_folders_have_chain) {
+  return !key_folders_have_chain;
 }
 
 // A readmission waits for a restore, which the simulated operator cannot move to another site.

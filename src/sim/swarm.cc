@@ -545,8 +545,8 @@ class MechanismDraw {
     limits.total_bytes = std::max(limits.total_bytes, room_for_pack);
     const bool changes = options_.reconfigure || run_.config.epoch_recovery;
     if (changes) limits.total_bytes += 2 * kMostChangeBytes;
-    // Such a site has nobody to ask, and depends on an offer, which holds many changes.
-    if (run_.first_site_loss && !run_.first_site_loss->key_folders_have_chain) {
+    if (run_.first_site_loss &&
+        exemptions::admission_has_room_for_offer(run_.first_site_loss->key_folders_have_chain)) {
       limits.total_bytes += 2 * verify::kMaxOfferBytes;
     }
     if (run_.restorer) limits.total_bytes = std::max(limits.total_bytes, kRoomForRestoreStep);

@@ -242,8 +242,9 @@ void demand_share_recovery(World& world, ServerId server, Duration bound) {
   if (is_integrated && !world.checker().rules().has(Feature::kRenewalInGlobalOrder)) {
     return world.miss_premise();
   }
-  const bool has_lost_disks = world.disk_faults().lost_site() == server.site;
-  if (has_lost_disks && !demand_shares_of_lost_site(world, server.site, bound)) return;
+  const bool waits =
+      exemptions::share_loss_waits_for_shares(world.disk_faults().lost_site() == server.site);
+  if (waits && !demand_shares_of_lost_site(world, server.site, bound)) return;
   world.inject(Crash{server});
   world.machine(server).lose_share();
   world.inject(Restart{server});

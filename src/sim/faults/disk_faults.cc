@@ -301,13 +301,14 @@ void DiskFaults::stop_victims(const LoseDisks& fault) {
 // The checker hears only of single servers, so it goes on holding the site to all that it has said.
 void DiskFaults::replace_disks_of_victims(const LoseDisks& fault) {
   const std::set<ServerId> victims(doomed_->victims.begin(), doomed_->victims.end());
-  // A server that has never left its first quarantine has nothing to forget, and only starts late.
   std::set<ServerId> forgetful;
   for (const ServerId id : victims) {
     Machine& victim = cluster_.machine(id);
     supervisor_.crash(victim);
-    if (lost_.contains(id) || !is_in_first_quarantine(victim)) forgetful.insert(id);
-    if (fault.fates.at(id.server) == LoseDisks::Fate::kRestored) {
+    const bool is_copy = fault.fates.at(id.server) == LoseDisks::Fate::kRestored;
+    const bool is_new = !lost_.contains(id) && is_in_first_quarantine(victim);
+    if (!exemptions::loss_is_late_start(is_new, is_copy)) forgetful.insert(id);
+    if (is_copy) {
       victim.restore();
       victim.declare_restored();
       env_.checker.server_rolled_back(id);

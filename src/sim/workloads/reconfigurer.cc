@@ -15,7 +15,6 @@ namespace {
 
 constexpr Duration kOperatorTick = 100ms;
 constexpr Duration kPatienceWithSite = 5s;
-constexpr std::uint32_t kPatienceDoublings = 4;
 constexpr Duration kMarkAgainAfter = 1s;
 constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
 constexpr std::uint64_t kTicksBetweenRaises = 40;
@@ -114,7 +113,7 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then, std::uint32_t 
   if (sites == 1) return;
   // An operator whom no site has answered in time waits longer, since the cluster may only be slow.
   const Duration patience =
-      kPatienceWithSite * (1U << std::min(timeouts / sites, kPatienceDoublings));
+      timeouts < sites ? kPatienceWithSite : exemptions::kLongestPatienceWithSite;
   world_.after(patience, [this, step, then = std::move(then), attempt, sites, timeouts] {
     if (attempt != attempt_) return;
     probe<"operator tries another site">();
