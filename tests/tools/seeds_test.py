@@ -76,6 +76,18 @@ class Seeds(unittest.TestCase):
         self.assertEqual([(run["seed"], run["failure"]) for run in self.listed("failed.toml")],
                          [(2, 'agreement: a "fork"')])
 
+    def test_a_run_of_a_known_gap_must_fail_with_its_own_verdict(self):
+        entry = '[[run]]\nsim = ""\nseed = 2\nfailure = "{}"\ngap = "{}"\n'
+        listed = self.place / "failed.toml"
+        listed.write_text(entry.format("agreement:", "Evidence is incomplete"))
+        self.assertIn("still shows the known gap", self.seeds("--count 0", 0, {2: "fail"}))
+        self.assertIn("no longer shows the gap", self.seeds("--count 0", 1))
+        self.assertIn("seed 2 failed: abort", self.seeds("--count 0", 1, {2: "grow"}))
+        for wrong in ("agreement:", "No such gap"), ("", "Evidence"), ("abort:", "Evidence"):
+            listed.write_text(entry.format(*wrong))
+            self.seeds("--count 0", 1, {2: "fail"})
+            self.assertEqual(self.ran, [])
+
     def test_a_run_that_exceeds_its_memory_fails(self):
         said = self.seeds("--profile dense --count 1", 1, {1: "grow"})
         self.assertRegex(said, "seed 1 failed: abort: .*MemoryError")

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from checks.seed_runs import Run
+from checks.tree import ROOT
 
 COVERING_HEADER = """\
 # These are the cheapest known runs that reach every probe together. Each names the probes that it
@@ -19,6 +20,8 @@ class Entry:
     run: Run
     probes: list[str] = field(default_factory=list)
     failure: str = ""
+    # A run that still fails names its gap in the fault model, and `failure` begins its verdict.
+    gap: str = ""
 
     def as_toml(self) -> str:
         def quoted(value: object) -> str:
@@ -36,12 +39,22 @@ class Entry:
 def read_entries(path: Path) -> list[Entry]:
     try:
         return [Entry(Run(row["sim"], row["seed"], tuple(row.get("draws", ()))),
-                      row.get("probes", []), row.get("failure", ""))
+                      row.get("probes", []), row.get("failure", ""), row.get("gap", ""))
                 for row in tomllib.loads(path.read_text("utf-8-sig")).get("run", [])]
     except KeyError as key:
         sys.exit(f"seeds: a run in {path} lacks the key {key}")
     except (OSError, ValueError) as error:
         sys.exit(f"seeds: cannot read {path}: {error}")
+
+
+def known_gaps(entries: list[Entry]) -> dict[Run, Entry]:
+    listed = " ".join((ROOT / "docs" / "fault-model.md").read_text().split())
+    for entry in entries:
+        if entry.gap and f"- **{entry.gap}" not in listed:
+            sys.exit(f"seeds: no gap in docs/fault-model.md begins with '{entry.gap}'")
+        if entry.gap and (not entry.failure or entry.failure.startswith("abort")):
+            sys.exit(f"seeds: seed {entry.run.seed} names a gap, so `failure` must begin its verdict")
+    return {entry.run: entry for entry in entries if entry.gap}
 
 
 def keep_failure(path: Path, run: Run, failure: str) -> None:
