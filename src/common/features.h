@@ -86,6 +86,8 @@ enum class Feature : std::uint8_t {
   kAdoptionEndsNotifications,
   kSharedWatches,
   kPostponedRepeats,
+  kJointViewChanges,
+  kEndingBackOffs,
   kCount,
 };
 
@@ -225,6 +227,9 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kSharedWatches, 9, "The watches of a library client share one registration."},
     {Feature::kPostponedRepeats, 9,
      "A site repeats fewer late updates while its link to the leader site still holds some."},
+    {Feature::kJointViewChanges, 9, "A timeout makes no server or site leave its view alone."},
+    {Feature::kEndingBackOffs, 9,
+     "The timeouts of views and links do not stay long after an outage."},
 }};
 
 // New clusters begin with these rules.

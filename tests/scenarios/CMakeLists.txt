@@ -20,6 +20,7 @@ steward_test(scenarios
     pace_calm_test.cc pace_leader_test.cc pace_link_test.cc pace_window_test.cc
     lost_chain_test.cc link_version_test.cc
     catch_up_test.cc interrupted_recovery_test.cc quarantine_test.cc sites_of_ten_test.cc
+    bad_days_test.cc
   DEPS steward_sim HEADERS wire JOINED CI ${ci_scenarios} SOAK ${soak_scenarios})
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")
 # The simulator, in which the time goes, gets its copies of templates from here.

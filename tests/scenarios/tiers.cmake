@@ -15,6 +15,8 @@ set(ci_scenarios
   Amnesia.AWipedServerOfAPbftSiteIsReadmittedUnderLoad
   Amnesia.CrashesWhileItLearnsDoNotMakeItForgetThatItForgot
   Amnesia/DrawnLosses.TakeEffectInEveryWay/Paxos
+  Architectures/BadDay.AHealedCut*
+  Architectures/BadDay.EarlierFailovers*
   BadCarriers.ThatStopAreReplacedWithinTheBound
   BoundedEffects.ALeaderThatPadsOrRepeatsIsReplaced
   BulkAlone.ASlowLinkBetweenSitesGivesItsLeaderTime
@@ -152,6 +154,7 @@ set(ci_scenarios
   WideViews/LyingSite.ThatStarvesAnotherIsReplaced/PbftOverSingle)
 
 set(soak_scenarios
+  Architectures/BadDay.ASiteThatReturns*
   Accountability.SitesAgreeOnTheGraph
   Accountability.TheGraphSurvivesRestartTransferAndALiar
   Amnesia.ANewClusterAndOneThatRestartsAsAWholeComeUp

@@ -30,6 +30,9 @@ struct CoreBounds {
   bool retransmits = false;
   // The cores have the options that they have among sites. This needs `retransmits`.
   bool among_sites = false;
+  // The cores have the newest cluster version, under which nobody may stay alone in a later view.
+  // This needs `retransmits`. Otherwise a peer may leave alone, which allows more schedules.
+  bool leaves_jointly = false;
   unsigned kinds = kLossyRounds | kCommonRestarts;
   unsigned faults = 1;
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <set>
 
 namespace steward::schedules {
 namespace {
@@ -276,10 +277,28 @@ void CoreGroup::check_recovery(State state) {
   const auto& loss = host(state, 0).loss;
   const Sequence target = std::max(bounds_.sequences + 1, loss ? loss->stable : 0);
   if (bounds_.among_sites) state = give(state, everybody_, {kSkippedLinksInput});
+  if (bounds_.leaves_jointly) check_nobody_is_alone(state, faulty);
   state = order_up_to(state, target, faulty);
   // A peer that has lost its disk must then be able to complete a quorum.
   if (loss) order_up_to(state, target + 1, 1U << (loss->peer + 1) % places_);
   reached_ |= kRecovery | (reached_by_move_ & kVoteAfterLostDisk);
+}
+
+// The correct peers must reach one view without a further timeout.
+void CoreGroup::check_nobody_is_alone(State state, unsigned cut) {
+  state[places_] = cut;
+  for (unsigned tick = 0; tick <= 2 * kTicksPerTimeout; ++tick) {
+    for (unsigned rounds = 0; rounds < kRoundsPerTick && !is_quiet(state); ++rounds) {
+      state = round(state, kRound);
+    }
+    std::set<View> views;
+    for (unsigned place = 0; place < places_; ++place) {
+      if (!has(cut, place)) views.insert(progress(state, place).view);
+    }
+    if (views.size() == 1) return;
+    state = give(state, everybody_ & ~cut, {kTickInput});
+  }
+  throw Violation("The peers stay in different views:\n     " + describe_state(state));
 }
 
 State CoreGroup::order_up_to(State state, Sequence target, unsigned cut) {

@@ -48,6 +48,7 @@ class CoreGroup final : public System {
 
   void check_agreement(const State& state) const;
   bool has_conflicting_votes(const State& state) const;
+  void check_nobody_is_alone(State state, unsigned cut);
   void check_recovery(State state);
   State order_up_to(State state, Sequence target, unsigned cut);
   Sequence least_executed(const State& state) const;

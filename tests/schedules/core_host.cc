@@ -86,6 +86,7 @@ std::unique_ptr<agreement::Core> CoreHost::open(const HostState::Disk& disk) con
   for (const auto& [name, data] : disk) records.push_back({name.first, name.second, *data});
   auto core = agreement::open_core(bounds_.protocol, options(), records);
   if (!core) fail("could not restart from its disk: " + core.error().message);
+  if (bounds_.leaves_jointly) (*core)->set_rules(Rules::newest());
   return std::move(*core);
 }
 

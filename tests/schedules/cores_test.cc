@@ -122,6 +122,43 @@ TEST(Cores, PbftAmongSites) {
   enumerate({.retransmits = true, .among_sites = true, .kinds = kLossyRounds, .faults = 1});
 }
 
+TEST(Cores, PaxosLeavesJointly) {
+  enumerate({.protocol = kPaxos,
+             .retransmits = true,
+             .leaves_jointly = true,
+             .kinds = kNetworkFaults,
+             .faults = 1});
+}
+
+TEST(Cores, PbftLeavesJointly) {
+  enumerate({.retransmits = true, .leaves_jointly = true, .kinds = kNetworkFaults, .faults = 1});
+}
+
+TEST(DeepCores, PaxosSitesLeaveJointly) {
+  enumerate({.protocol = kPaxos,
+             .retransmits = true,
+             .among_sites = true,
+             .leaves_jointly = true,
+             .kinds = kNetworkFaults,
+             .faults = 2});
+}
+
+TEST(DeepCores, PbftSitesLeaveJointly) {
+  enumerate({.retransmits = true,
+             .among_sites = true,
+             .leaves_jointly = true,
+             .kinds = kNetworkFaults,
+             .faults = 1});
+}
+
+TEST(DeepCores, PbftLeavesATwoFacedLeaderJointly) {
+  enumerate({.two_faced = 0,
+             .retransmits = true,
+             .leaves_jointly = true,
+             .kinds = kNetworkFaults,
+             .faults = 1});
+}
+
 TEST(DeepCores, PaxosViews) {
   enumerate({.protocol = kPaxos, .views = 4, .kinds = kBriefFaults, .faults = 3},
             kRestartAfterVote);

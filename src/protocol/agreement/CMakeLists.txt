@@ -24,5 +24,5 @@ steward_test(agreement_views
 steward_test(agreement_parts
   SOURCES batch_fetcher_test.cc checkpointing_test.cc current_view_test.cc normal_case_test.cc
     peer_incarnations_test.cc retransmission_test.cc status_sender_test.cc suspicion_test.cc
-    view_change_store_test.cc view_changer_test.cc
+    view_change_store_test.cc view_changer_test.cc joint_change_test.cc
   DEPS steward_agreement HEADERS wire JOINED)

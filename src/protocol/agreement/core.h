@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/features.h"
 #include "common/ids.h"
 #include "common/metrics.h"
 #include "common/quorum.h"
@@ -214,9 +215,8 @@ struct Options {
   // Peers are far away, over links that lose nothing unless they say so (BLink). Statuses are then
   // for what else keeps a peer behind: only while work is unfinished, and less and less often.
   bool reliable = false;
-  // Patience with a leader is given up together: a peer whose own is at an end says so and stays
-  // in its view until so many others say the same that one of them is correct (Paxos: until they
-  // are a quorum). A peer that is alone, cut off for a while, then never leaves the others' view.
+  // A peer only reports a suspicion until enough others share it. Feature::kJointViewChanges makes
+  // that the rule for timeouts, and this option extends it to SuspectLeader and to all versions.
   bool asks_first = false;
   // A leader that gets nothing done for so long is replaced; zero: never. Doubles with each change
   // of view without progress, up to the cap.
@@ -251,7 +251,7 @@ struct Progress {
   Sequence stable = 0;     // last stable checkpoint
   std::size_t slots = 0;   // sequences held in memory
   Sequence bound = 0;      // up to here the installed view says what is proposed
-  bool suspects = false;   // Under Options::asks_first, this peer waits for others to suspect too.
+  bool suspects = false;   // This peer waits for others to suspect the leader too.
 };
 
 class Core {
@@ -264,6 +264,9 @@ class Core {
 
   // Bad, stale or contradictory input from a peer is dropped and counted, never fatal.
   virtual void step(Event event, Actions& actions) = 0;
+
+  // The following steps are under this cluster version. A saved core does not remember it.
+  virtual void set_rules(Rules rules) = 0;
 
   // Is this peer the leader with room in its window?
   virtual bool can_propose() const = 0;

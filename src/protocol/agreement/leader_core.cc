@@ -65,6 +65,11 @@ void LeaderCore::step(Event event, Actions& actions) {
   finish_step(actions);
 }
 
+void LeaderCore::set_rules(Rules rules) {
+  rules_ = rules;
+  suspicion_.set_rules(rules);
+}
+
 // Each stage may enable the next. A peer leaves its view before it makes a new one, proposes in the
 // view that it has just made, and then sets its timers for the state that results.
 void LeaderCore::finish_step(Actions& actions) {
@@ -75,6 +80,9 @@ void LeaderCore::finish_step(Actions& actions) {
     view_changer_.make_new_view(actions);
     normal_case_->propose_bound(actions);
     suspicion_.rearm(actions);
+  }
+  if (rules_.has(Feature::kEndingBackOffs) && !exchange_.is_stuck(log_.committed())) {
+    exchange_.end_back_off();
   }
   const bool needs_tick =
       status_.has_asked() || view_changer_.needs_tick() || batches_.needs_tick();
@@ -106,6 +114,7 @@ void LeaderCore::receive_about_views(const Message& message, Actions& actions) {
 
 void LeaderCore::on_timer(TimerId timer, Actions& actions) {
   if (timer == ProgressWatch::kLateTimer) return suspicion_.on_late_timer();
+  if (timer == ProgressWatch::kCalmTimer) return suspicion_.on_calm_timer();
   if (timer == ProgressWatch::kTimer)
     return view_changer_.carry_out(suspicion_.on_progress_timer(), actions);
   if (timer != StatusExchange::kTimer || !exchange_.has_timer()) return;
@@ -122,9 +131,12 @@ void LeaderCore::on_timer(TimerId timer, Actions& actions) {
 // Messages in either direction may be missing, so both peers say where they stand.
 void LeaderCore::on_link_skipped(PeerId peer, Actions& actions) {
   if (peer >= options_.quorums.peers || peer == options_.self) return;
+  if (rules_.has(Feature::kEndingBackOffs)) exchange_.end_back_off();
   view_changer_.forget_shown(peer);
   batches_.renew_allowance(peer);
   status_.send(peer, actions);
+  actions.sends.back().body.mutable_status()->set_has_missed(
+      rules_.has(Feature::kJointViewChanges));
 }
 
 void LeaderCore::start_voting(Actions& actions) {

@@ -40,6 +40,7 @@ class LeaderCore final : public Core {
 
   void start(Actions& actions) override;
   void step(Event event, Actions& actions) override;
+  void set_rules(Rules rules) override;
   bool can_propose() const override { return normal_case_->can_propose(); }
   bool is_spare(const wire::AgreementMessage& body) const override {
     return normal_case_->is_redundant(body);
@@ -67,6 +68,7 @@ class LeaderCore final : public Core {
   bool has_unfinished_work() const;
 
   const Options options_;
+  Rules rules_ = Rules::oldest();
   metrics::Counters rejections_;
   OrderedLog log_{options_};
   StatusExchange exchange_{options_};

@@ -4,11 +4,16 @@
 #include <bit>
 #include <utility>
 
+#include "common/probe.h"
+
 namespace steward::agreement {
 namespace {
 
 constexpr Sequence kBatchesPerHalving = 16;
 constexpr std::uint32_t kMaxDoublings = 20;
+// A wait of half the timeout spans a whole tick.
+constexpr int kTicksPerTimeout = 4;
+constexpr std::uint32_t kCalmTicksPerHalving = 2 * kTicksPerTimeout;
 // Of the last 16 proposals.
 constexpr int kMaxLate = 8;
 // Late: after a fourth of the time-out; where leaders are slow one after the other, after all of
@@ -22,9 +27,19 @@ constexpr std::uint32_t kOnTimePerHalving = 1024;
 Duration ProgressWatch::timeout(Waiting waiting) const {
   const bool first = doublings_ == 0 || waiting != Waiting::kNewView;
   // A change has usually just doubled it: the new view may still take as long as the old one had.
-  const std::uint32_t doublings = first ? doublings_ : doublings_ - 1;
+  const std::uint32_t doublings =
+      std::min((first ? doublings_ : doublings_ - 1) + vain_reports_, kMaxDoublings);
   const Duration longest = std::max(options_.view_change_timeout, options_.view_change_cap);
   return std::min(options_.view_change_timeout * (std::int64_t{1} << doublings), longest);
+}
+
+std::uint32_t ProgressWatch::doublings_to_cap() const {
+  std::uint32_t doublings = 0;
+  for (Duration length = options_.view_change_timeout; length < options_.view_change_cap;
+       length *= 2) {
+    ++doublings;
+  }
+  return doublings;
 }
 
 Duration ProgressWatch::lateness() const {
@@ -38,6 +53,7 @@ void ProgressWatch::note_progress(Sequence executed) {
   progress_ += executed - executed_;
   executed_ = executed;
   has_expired_ = false;
+  vain_reports_ = 0;
   if (progress_ < kBatchesPerHalving) return;
   progress_ = 0;
   if (doublings_ > 0) --doublings_;
@@ -51,6 +67,7 @@ void ProgressWatch::rearm(Waiting waiting, View view, Sequence executed, bool le
   if (waiting == Waiting::kNothing) wanted = {};
   if (wanted != armed_) {
     armed_ = wanted;
+    has_moved_ = ends_back_offs_;
     const bool none = waiting == Waiting::kNothing;
     actions.timers.push_back({kTimer, none ? std::nullopt : std::optional(timeout(waiting))});
   }
@@ -60,6 +77,32 @@ void ProgressWatch::rearm(Waiting waiting, View view, Sequence executed, bool le
     late_armed_ = leader_due;
     actions.timers.push_back({kLateTimer, leader_due ? std::optional(lateness()) : std::nullopt});
   }
+}
+
+// Under light load, the batches that halve the timeout could take hours. The ticks pause in a
+// stall.
+void ProgressWatch::watch_for_calm(Actions& actions) {
+  if (!ends_back_offs_ || doublings_ == 0) return;
+  doublings_ = std::min(doublings_, doublings_to_cap());
+  const bool is_stalled = armed_.waiting != Waiting::kNothing && (!has_moved_ || vain_reports_ > 0);
+  if (doublings_ == 0 || is_tick_armed_ || is_stalled) return;
+  is_tick_armed_ = true;
+  has_moved_ = false;
+  actions.timers.push_back({kCalmTimer, timeout(Waiting::kProgress) / kTicksPerTimeout});
+}
+
+void ProgressWatch::calm_timer_fired() {
+  if (!std::exchange(is_tick_armed_, false)) return;
+  calm_ticks_ = armed_.waiting == Waiting::kNothing || has_moved_ ? calm_ticks_ + 1 : 0;
+  if (calm_ticks_ < kCalmTicksPerHalving || doublings_ == 0) return;
+  probe<"calm halves a timeout">();
+  --doublings_;
+  calm_ticks_ = 0;
+}
+
+void ProgressWatch::reported_in_vain() {
+  if (!ends_back_offs_) return changing();
+  vain_reports_ = std::min(vain_reports_ + 1, doublings_to_cap());
 }
 
 bool ProgressWatch::expired() {
@@ -110,7 +153,9 @@ void ProgressWatch::encode(Bytes& out) const {
   append_u8(out, static_cast<std::uint8_t>(armed_.waiting));
   append_u64(out, armed_.view);
   append_u64(out, armed_.executed);
-  append_u32(out, doublings_);
+  // The upper bytes are zero under the cluster versions that know only the lowest.
+  const std::uint32_t flags = (is_tick_armed_ ? 1U : 0U) | (has_moved_ ? 2U : 0U);
+  append_u32(out, flags << 24U | calm_ticks_ << 16U | vain_reports_ << 8U | doublings_);
   append_u64(out, executed_);
   append_u64(out, progress_);
   append_u8(out, late_armed_ ? 1 : 0);
@@ -124,7 +169,12 @@ void ProgressWatch::decode(Reader& in) {
   armed_.waiting = static_cast<Waiting>(waiting);
   armed_.view = in.u64();
   armed_.executed = in.u64();
-  doublings_ = std::min(in.u32(), kMaxDoublings);
+  const std::uint32_t back_off = in.u32();
+  is_tick_armed_ = (back_off >> 24U & 1U) != 0;
+  has_moved_ = (back_off >> 24U & 2U) != 0;
+  calm_ticks_ = back_off >> 16U & 0xffU;
+  vain_reports_ = back_off >> 8U & 0xffU;
+  doublings_ = std::min(back_off & 0xffU, kMaxDoublings);
   executed_ = in.u64();
   progress_ = in.u64();
   late_armed_ = in.u8() == 1;

@@ -1,6 +1,6 @@
 // When to give up on a leader: it gets nothing done while progress is expected, its new view does
 // not come, or it proposes late again and again (docs/protocols/agreement.md#view-changes). Asks
-// for two timers and judges by events alone.
+// for three timers and judges by events alone.
 //
 // Not thread-safe. Does nothing where view changes are switched off.
 #pragma once
@@ -16,6 +16,8 @@ class ProgressWatch {
  public:
   static constexpr TimerId kTimer = 2;
   static constexpr TimerId kLateTimer = 3;
+  // While the timeout is doubled, the ticks of this timer show whether half of it would do.
+  static constexpr TimerId kCalmTimer = 4;
 
   enum class Waiting : std::uint8_t { kNothing, kProgress, kNewView };
 
@@ -25,13 +27,27 @@ class ProgressWatch {
     return options_.view_change_timeout.count() > 0 && options_.quorums.peers > 1;
   }
 
+  Sequence executed() const { return executed_; }  // This is what rearm() has last been told.
+
   // After each step. The timer starts anew with each view and each executed batch. `leader_due`:
   // progress is expected, and the leader has nothing in flight.
   void rearm(Waiting waiting, View view, Sequence executed, bool leader_due, Actions& actions);
 
+  // This follows rearm() while the view is installed.
+  void watch_for_calm(Actions& actions);
+
   // kTimer fired: is it time for the next view?
   bool expired();
   void late_timer_fired();
+  void calm_timer_fired();
+  // The timeouts of other peers have expired.
+  void count_as_expired() { has_expired_ = true; }
+  // Too few peers have shared this one's suspicion, so its next report comes later.
+  void reported_in_vain();
+  void restart_counts() { vain_reports_ = calm_ticks_ = 0; }  // A view was left or installed.
+
+  // This says whether the cluster version has Feature::kEndingBackOffs.
+  void end_back_offs(bool does) { ends_back_offs_ = does; }
 
   // No proposal counts as late any more, and only an expiry doubles the timeout.
   void leave_speed_to_host();
@@ -55,6 +71,7 @@ class ProgressWatch {
   };
 
   void note_progress(Sequence executed);
+  std::uint32_t doublings_to_cap() const;
   Duration timeout(Waiting waiting) const;
   Duration lateness() const;
   bool is_slow() const;
@@ -72,6 +89,13 @@ class ProgressWatch {
   std::uint32_t late_doublings_ = 0;
   std::uint32_t on_time_ = 0;  // proposals, one after the other
   bool has_expired_ = false;   // since the last progress or change; it matters only with terms
+
+  // The members after this one keep their first values while it is false.
+  bool ends_back_offs_ = false;
+  std::uint32_t vain_reports_ = 0;  // These are counted since the last progress or change.
+  std::uint32_t calm_ticks_ = 0;
+  bool is_tick_armed_ = false;
+  bool has_moved_ = false;  // kTimer has begun anew since kCalmTimer did.
 };
 
 }  // namespace steward::agreement

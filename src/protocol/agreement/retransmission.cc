@@ -46,7 +46,7 @@ void Retransmission::on_status(const Message& message, Actions& actions) {
   view_changer_.on_status(message, actions);
   // If this peer has more to give or to get, its own Status brings the other's next one at once.
   if (more || status.committed() > log_.committed() || view_changer_.is_behind(peer, status) ||
-      misses_proposal(peer, status)) {
+      misses_proposal(peer, status) || suspicion_.is_news_to(status)) {
     status_.send(peer, actions);
   }
 }

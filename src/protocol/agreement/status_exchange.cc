@@ -49,13 +49,19 @@ void StatusExchange::rearm(bool unfinished, Actions& actions) {
   actions.timers.push_back({kTimer, after});
 }
 
+void StatusExchange::end_back_off() {
+  if (!options_.reliable || doublings_ == 0) return;
+  doublings_ = 0;
+  armed_.reset();
+}
+
 StatusExchange::Tick StatusExchange::tick(bool unfinished, Sequence committed) {
   silent_ += armed_.value_or(Duration{0});
   armed_.reset();
   answered_.clear();
   asked_.reset();
   Tick tick;
-  tick.stuck = committed == committed_at_tick_;
+  tick.stuck = is_stuck(committed);
   const bool idle = !options_.reliable && silent_ >= options_.idle_status_interval;
   const bool due = options_.reliable || repeat_is_due(unfinished, tick.stuck);
   tick.speak = idle || (due && ((unfinished && tick.stuck) || peers_ahead(committed)));

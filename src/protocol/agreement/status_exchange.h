@@ -52,6 +52,10 @@ class StatusExchange {
     bool speak = false;  // a Status to all is due
   };
   Tick tick(bool unfinished, Sequence committed);
+  // This returns true if nothing was committed since the last tick.
+  bool is_stuck(Sequence committed) const { return committed == committed_at_tick_; }
+  // An outage has ended, so rearm() is to replace a pause that has grown during it.
+  void end_back_off();
 
   void encode(Bytes& out) const;
   void decode(Reader& in);

@@ -31,6 +31,7 @@ wire::AgreementMessage StatusSender::body() const {
     status.set_changing(!view_.installed());
     status.set_view_changes(held_view_changes());
     status.set_impatient(suspicion_.suspects());
+    status.set_agreed_view(suspicion_.agreed_view());
   }
   return message;
 }

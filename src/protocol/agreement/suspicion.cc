@@ -1,12 +1,26 @@
 #include "protocol/agreement/suspicion.h"
 
 #include <algorithm>
-#include <set>
+#include <functional>
 #include <utility>
+#include <vector>
 
+#include "common/probe.h"
 #include "protocol/agreement/peer_codec.h"
 
 namespace steward::agreement {
+namespace {
+
+// These bits share a byte of a saved core.
+constexpr unsigned kSavesSuspicion = 1;
+constexpr unsigned kSavesAgreement = 2;
+
+}  // namespace
+
+void Suspicion::set_rules(Rules rules) {
+  leaves_jointly_ = rules.has(Feature::kJointViewChanges);
+  watch_.end_back_offs(rules.has(Feature::kEndingBackOffs));
+}
 
 ProgressWatch::Waiting Suspicion::waiting() const {
   using Waiting = ProgressWatch::Waiting;
@@ -26,11 +40,39 @@ bool Suspicion::is_suspected_by(PeerId peer) const {
   return found != suspecting_.end() && found->second == view_.number();
 }
 
+bool Suspicion::is_any_suspecting() const {
+  return std::ranges::any_of(suspecting_,
+                             [this](const auto& entry) { return entry.second == view_.number(); });
+}
+
+View Suspicion::agreed_view() const {
+  const auto own = agreed_.find(options_.self);
+  return own == agreed_.end() ? 0 : own->second;
+}
+
+// A site drops what it hears while it fetches a state, and sites do not speak unasked.
+bool Suspicion::is_news_to(const wire::Status& status) const {
+  return leaves_jointly_ && status.has_missed();
+}
+
+// Under crash faults one peer suffices. If it may have left alone, it may only be badly connected,
+// so this peer lets its own timeout expire first.
+bool Suspicion::follows_others() const {
+  return options_.quorums.byzantine || leaves_jointly_ ||
+         waiting() != ProgressWatch::Waiting::kProgress;
+}
+
 void Suspicion::on_status(PeerId peer, const wire::Status& status) {
-  if (status.impatient()) {
+  const bool is_outdated = believes_peers() && status.committed() < log_.committed();
+  if (status.impatient() && !is_outdated) {
     suspecting_[peer] = status.view();
   } else {
     suspecting_.erase(peer);
+  }
+  // The core of a site is replicated state, which servers of older releases must compute alike.
+  const bool keeps_agreement = leaves_jointly_ || !options_.asks_first;
+  if (keeps_agreement && status.agreed_view() > view_.number()) {
+    agreed_[peer] = std::max<View>(agreed_[peer], status.agreed_view());
   }
 }
 
@@ -39,83 +81,152 @@ void Suspicion::on_status(PeerId peer, const wire::Status& status) {
 // gone.
 Suspicion::Verdict Suspicion::on_progress_timer() {
   if (!watch_.expired() || !incarnations_.voting()) return Verdict::kNothing;
-  if (!view_.installed()) return Verdict::kLeaveView;
-  if (!exchange_.peers_ahead(log_.committed())) return suspect(log_.committed());
-  exchange_.forget_claims();
-  return Verdict::kSendStatus;
+  if (view_.installed() && exchange_.peers_ahead(log_.committed())) {
+    exchange_.forget_claims();
+    return Verdict::kSendStatus;
+  }
+  const bool asks = leaves_jointly_ || (options_.asks_first && view_.installed());
+  return asks ? suspect(log_.committed()) : Verdict::kLeaveView;
 }
 
 // A skip is no expiry, so it does not double the timeout of a host that judges speed.
 Suspicion::Verdict Suspicion::on_host_suspects(View view, bool skips) {
   if (!enabled() || !incarnations_.voting() || view != view_.number()) return Verdict::kNothing;
-  if (view_.installed()) return suspect(log_.committed() + kSuspicionLasts);
+  if (view_.installed()) return suspect_slow_leader();
   const bool is_awaited = waiting() == ProgressWatch::Waiting::kNewView;
   return skips && is_awaited ? Verdict::kLeaveView : Verdict::kNothing;
 }
 
-// Each report that was in vain doubles the timeout, so that the next one comes later.
+Suspicion::Verdict Suspicion::suspect_slow_leader() {
+  return options_.asks_first ? suspect(log_.committed() + kSuspicionLasts) : Verdict::kLeaveView;
+}
+
 Suspicion::Verdict Suspicion::suspect(Sequence until) {
-  if (!options_.asks_first) return Verdict::kLeaveView;
-  if (suspects_until_) watch_.changing();
+  if (suspects_until_) watch_.reported_in_vain();
   suspects_until_ = std::max(until, suspects_until_.value_or(0));
   return Verdict::kSendStatus;
 }
 
-void Suspicion::on_view_left() {
+void Suspicion::forget_past_views() {
   withdraw();
+  watch_.restart_counts();
+  std::erase_if(agreed_, [this](const auto& entry) { return entry.second <= view_.number(); });
+}
+
+// A slow leader may have made progress since the timeouts that caused the agreement.
+void Suspicion::on_view_left() {
+  if (agreed_view() > 0) watch_.count_as_expired();
+  forget_past_views();
   const bool may_be_skip =
       view_.number() < options_.quorums.peers && log_.committed() <= options_.skips_leaders_until;
   if (!may_be_skip) watch_.changing();
 }
 
 void Suspicion::on_view_installed() {
-  withdraw();
+  forget_past_views();
   leader_is_slow_ = false;
   watch_.installed();
 }
 
 Suspicion::Verdict Suspicion::judge_lateness() {
   const bool slow = std::exchange(leader_is_slow_, false) && view_.installed();
-  return slow ? suspect(log_.committed() + kSuspicionLasts) : Verdict::kNothing;
+  return slow ? suspect_slow_leader() : Verdict::kNothing;
 }
 
 Suspicion::Verdict Suspicion::review() {
-  if (!suspects_until_ || !view_.installed()) return Verdict::kNothing;
-  if (log_.committed() > *suspects_until_) {
-    withdraw();
-    return Verdict::kSendStatus;
+  const bool is_refuted =
+      suspects_until_ && view_.installed() && log_.committed() > *suspects_until_;
+  if (is_refuted) withdraw();
+  // A server that has crashed cannot withdraw its suspicion.
+  if (believes_peers() && view_.installed() && log_.committed() > watch_.executed()) {
+    suspecting_.clear();
   }
-  std::set<PeerId> leaving{options_.self};
-  for (const auto& [peer, view] : suspecting_) {
-    if (view >= view_.number()) leaving.insert(peer);
+  const bool is_calm = !suspects_until_ && suspecting_.empty() && agreed_.empty();
+  const Verdict verdict =
+      is_calm || !incarnations_.voting() ? Verdict::kNothing : review_agreement();
+  return verdict == Verdict::kNothing && is_refuted ? Verdict::kSendStatus : verdict;
+}
+
+// Agreement is never withdrawn, so whatever lets one correct peer leave lets all others agree.
+Suspicion::Verdict Suspicion::review_agreement() {
+  const View wanted = supported_by(options_.quorums.complainants(), Support::kSuspects);
+  const View followed = supported_by(options_.quorums.one_correct(), Support::kHasLeft);
+  const bool agrees =
+      leaves_jointly_ && wanted > std::max({view_.number(), agreed_view(), followed});
+  if (agrees) {
+    probe<"peer agrees to leave its view">();
+    agreed_[options_.self] = wanted;
   }
-  for (const auto& [peer, held] : store_.view_changes()) {
-    if (held->body.view() > view_.number()) leaving.insert(peer);
+  if (decided_view() > view_.number()) return Verdict::kLeaveView;
+  return agrees ? Verdict::kSendStatus : Verdict::kNothing;
+}
+
+// Returns the view that this peer is to change to, or one that is not above its own.
+View Suspicion::decided_view() const {
+  const Quorums& quorums = options_.quorums;
+  // Under Paxos, a site may also be alone in holding a quorum of view changes.
+  const bool believes =
+      believes_peers() || (leaves_jointly_ && !quorums.byzantine && !view_.installed());
+  if (believes && is_any_suspecting() && waiting() != ProgressWatch::Waiting::kProgress) {
+    return view_.number() + 1;
   }
-  return leaving.size() >= options_.quorums.complainants() ? Verdict::kLeaveView
-                                                           : Verdict::kNothing;
+  if (leaves_jointly_) {
+    return quorums.byzantine ? supported_by(quorums.quorum(), Support::kAgrees) : agreed_view();
+  }
+  // A server that has missed the raise cannot agree, and the others may need it for their quorum.
+  if (!options_.asks_first) {
+    return agreed_.empty() ? 0 : supported_by(quorums.one_correct(), Support::kAgrees);
+  }
+  const bool is_shared = suspects_until_ && view_.installed() &&
+                         supported_by(quorums.complainants(), Support::kSuspects) > view_.number();
+  return is_shared ? view_.number() + 1 : 0;
+}
+
+View Suspicion::next_view() const { return std::max(view_.number() + 1, decided_view()); }
+
+View Suspicion::supported_by(std::uint32_t peers, Support least) const {
+  std::vector<View> views(options_.quorums.peers);
+  const auto add = [&views](PeerId peer, View view) {
+    views.at(peer) = std::max(views.at(peer), view);
+  };
+  for (const auto& [peer, held] : store_.view_changes()) add(peer, held->body.view());
+  if (least <= Support::kAgrees) {
+    for (const auto& [peer, view] : agreed_) add(peer, view);
+  }
+  if (least == Support::kSuspects) {
+    // A Byzantine peer may name the highest number.
+    for (const auto& [peer, view] : suspecting_) add(peer, std::max(view, view + 1));
+    if (suspects_until_) add(options_.self, view_.number() + 1);
+  }
+  std::ranges::sort(views, std::greater());
+  return views.at(peers - 1);
 }
 
 void Suspicion::rearm(Actions& actions) {
   const bool proposal_is_due = incarnations_.voting() && view_.installed() && expects_work_ &&
                                !view_.is_leader() && !view_.has_batches_in_flight();
   watch_.rearm(waiting(), view_.number(), log_.committed(), proposal_is_due, actions);
+  if (view_.installed()) watch_.watch_for_calm(actions);
 }
 
 void Suspicion::encode(Bytes& out) const {
   watch_.encode(out);
-  append_u8(out, suspects_until_ ? 1 : 0);
+  append_u8(out, static_cast<std::uint8_t>((suspects_until_ ? kSavesSuspicion : 0) |
+                                           (agreed_.empty() ? 0 : kSavesAgreement)));
   append_u64(out, suspects_until_.value_or(0));
   encode_by_peer(suspecting_, out);
+  if (!agreed_.empty()) encode_by_peer(agreed_, out);
 }
 
 void Suspicion::decode(Reader& in) {
   watch_.decode(in);
   leader_is_slow_ = false;
-  const bool has_suspicion = in.u8() == 1;
+  const unsigned saved = in.u8();
   const Sequence until = in.u64();
-  suspects_until_ = has_suspicion ? std::optional(until) : std::nullopt;
+  suspects_until_ = (saved & kSavesSuspicion) != 0 ? std::optional(until) : std::nullopt;
   decode_by_peer(in, suspecting_);
+  agreed_.clear();
+  if ((saved & kSavesAgreement) != 0) decode_by_peer(in, agreed_);
 }
 
 }  // namespace steward::agreement

@@ -1,8 +1,8 @@
 // Suspicion decides when this peer gives up on its leader
 // (docs/protocols/agreement.md#when-a-peer-suspects-the-leader). It owns the timers for that, and
-// returns a verdict for its caller to carry out. Under Options::asks_first, a peer only reports its
-// suspicion until enough others share it (docs/protocols/sites.md#replacing-the-leader-site). It is
-// not thread-safe.
+// returns a verdict for its caller to carry out. A peer reports its suspicion, and keeps voting
+// until enough others share it (docs/protocols/agreement.md#leaving-a-view-together). It is not
+// thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ class Suspicion {
   enum class Verdict : std::uint8_t {
     kNothing,
     kSendStatus,  // All peers are to be sent a Status.
-    kLeaveView,   // This peer is to change to the next view.
+    kLeaveView,   // This peer is to change to next_view().
   };
 
   // All references outlive this object.
@@ -48,12 +48,21 @@ class Suspicion {
   bool is_suspected_by(PeerId peer) const;
   bool expects_work() const { return expects_work_; }
   ProgressWatch::Waiting waiting() const;
+  // This peer agrees to leave all views below this one. It is 0 if the peer agrees to nothing.
+  View agreed_view() const;
+  View next_view() const;
+  // This returns false if the view changes of other peers are no reason to leave the view yet.
+  bool follows_others() const;
+  // This returns true if the sender may have missed what this peer thinks of the leader.
+  bool is_news_to(const wire::Status& status) const;
 
+  void set_rules(Rules rules);
   void expect_work(bool expected) { expects_work_ = expected; }
   void leave_speed_to_host() { watch_.leave_speed_to_host(); }
   void on_proposal() { leader_is_slow_ = watch_.proposal_came(); }
   void on_status(PeerId peer, const wire::Status& status);
   void on_late_timer() { watch_.late_timer_fired(); }
+  void on_calm_timer() { watch_.calm_timer_fired(); }
   [[nodiscard]] Verdict on_progress_timer();
   [[nodiscard]] Verdict on_host_suspects(View view, bool skips = false);
 
@@ -79,7 +88,19 @@ class Suspicion {
   // must occur again.
   static constexpr Sequence kSuspicionLasts = 1024;
 
+  // A peer supports a later view in one of these ways. Each includes those before it.
+  enum class Support : std::uint8_t { kSuspects, kAgrees, kHasLeft };
+
   Verdict suspect(Sequence until);
+  Verdict suspect_slow_leader();
+  Verdict review_agreement();
+  // A server that only crashes is believed, because it may be alone in knowing of some work.
+  bool believes_peers() const { return !options_.quorums.byzantine && !options_.asks_first; }
+  bool is_any_suspecting() const;
+  // This returns the highest view that so many peers support in this way.
+  View supported_by(std::uint32_t peers, Support least) const;
+  View decided_view() const;
+  void forget_past_views();
 
   const Options& options_;
   const OrderedLog& log_;
@@ -94,6 +115,9 @@ class Suspicion {
   std::optional<Sequence> suspects_until_;
   // Each of these peers last said that it suspects the leader of that view.
   std::map<PeerId, View> suspecting_;
+  // These peers, which include this one, agree to change to a view above the present one.
+  std::map<PeerId, View> agreed_;
+  bool leaves_jointly_ = false;  // Feature::kJointViewChanges
 };
 
 }  // namespace steward::agreement

@@ -7,7 +7,6 @@
 
 #include "protocol/agreement/ballot.h"
 #include "protocol/agreement/counters.h"
-#include "protocol/agreement/progress_watch.h"
 
 namespace steward::agreement {
 namespace {
@@ -24,7 +23,7 @@ constexpr std::uint32_t kTicksForOthers = 2;
 
 void ViewChanger::carry_out(Suspicion::Verdict verdict, Actions& actions) {
   if (verdict == Suspicion::Verdict::kSendStatus) status_.broadcast(actions);
-  if (verdict == Suspicion::Verdict::kLeaveView) change_view(view_.number() + 1, actions);
+  if (verdict == Suspicion::Verdict::kLeaveView) change_view(suspicion_.next_view(), actions);
 }
 
 void ViewChanger::change_view(View view, Actions& actions) {
@@ -63,9 +62,7 @@ void ViewChanger::record_incarnation(PeerId peer, const Birth& birth) {
 
 void ViewChanger::follow_others(Actions& actions) {
   if (!incarnations_.voting()) return;
-  // Under crash faults one peer would suffice, but it may only be badly connected. This peer
-  // therefore lets its own timeout expire first.
-  while (options_.quorums.byzantine || suspicion_.waiting() != ProgressWatch::Waiting::kProgress) {
+  while (suspicion_.follows_others()) {
     std::vector<View> above;
     for (const auto& [peer, held] : store_.view_changes()) {
       const View view = held->body.view();

@@ -26,6 +26,11 @@ void count_new_bytes(const wire::LmEvent& event, const Bytes& item, LmOutputs& o
   (event.has_site_data() ? out.taken_bytes : out.update_bytes.emplace_back()) += item.size();
 }
 
+// Until this raise, the core has ignored that other sites agree to leave their view.
+bool begins_to_agree(Rules before, Rules now) {
+  return !before.has(Feature::kJointViewChanges) && now.has(Feature::kJointViewChanges);
+}
+
 void note_renewal(const std::optional<RenewalSlot>& slot, LmOutputs& out) {
   out.renews = true;
   if (slot) out.filled.push_back(*slot);
@@ -55,6 +60,8 @@ LogicalMachine::LogicalMachine(const ClusterConfig& config, wire::Domain domain,
 void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs& out) {
   STEWARD_CHECK(local == executed_ + 1);
   renewal_.set_rules(refresh_rules());
+  const Rules first_rules = application_.rules();
+  links_.set_rules(first_rules);
   for (const Bytes& item : batch.items) {
     wire::LmEvent event;
     if (!event.ParseFromString(item)) {
@@ -73,7 +80,9 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
   // The order of these stages is replicated state, since it numbers the messages and the timers.
   const auto& target = wanted_.target();
   if (target && wide_.has_reached(target->certificate.sequence())) wanted_.forget(out);
-  if (wide_.catch_up(out)) ask_all_sites_again(out);
+  if (wide_.catch_up(out) || begins_to_agree(first_rules, application_.rules())) {
+    ask_all_sites_again(out);
+  }
   wide_.propose_pending(out);
   incarnation_.finish_batch(out);
   wide_.finish_batch(out);

@@ -55,7 +55,7 @@ struct PacedSite {
   LogicalMachine machine{config, keys.domain, self, keys.directory->sites[self].site, application};
 };
 
-TEST(SlowLeaderSite, AVoteMakesTheSiteSuspectItAndASecondSiteMakesItLeave) {
+TEST(SlowLeaderSite, AVoteMakesTheSiteSuspectItAndAQuorumMakesItLeave) {
   PacedSite site(1);
   const std::uint64_t generation = site.machine.wide_agreement().slowness_vote().value();
   site.execute({testing::event_of_timeout(kSlownessVote, generation + 1)});
@@ -67,6 +67,11 @@ TEST(SlowLeaderSite, AVoteMakesTheSiteSuspectItAndASecondSiteMakesItLeave) {
   wire::AgreementMessage body;
   body.mutable_status()->set_impatient(true);
   site.execute({site.next_message(2, wire::LEAF_MESSAGE, body.SerializeAsString())});
+  EXPECT_EQ(site.machine.wide().view, 0U);
+  body.mutable_status()->set_agreed_view(1);
+  for (const SiteId from : {2U, 3U}) {
+    site.execute({site.next_message(from, wire::LEAF_MESSAGE, body.SerializeAsString())});
+  }
   EXPECT_EQ(site.machine.wide().view, 1U);
   EXPECT_FALSE(site.machine.wide_agreement().slowness_vote().has_value());
 }

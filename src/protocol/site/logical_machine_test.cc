@@ -170,6 +170,11 @@ TEST_P(BothProtocols, ASiteThatIsAloneBetweenViewsTellsOthersOfItsUpdates) {
   sites.expire(2, kProgressTimer);
   sites.execute(1, sites.events_from_to(2, 1));
   sites.expire(1, kProgressTimer);
+  if (GetParam() == WideProtocol::kPbft) {  // Only site 1 learns that a quorum agrees.
+    sites.execute(3, sites.events_from_to(2, 3));
+    for (const SiteId other : {2U, 3U}) sites.execute(other, sites.events_from_to(1, other));
+    for (const SiteId other : {2U, 3U}) sites.execute(1, sites.events_from_to(other, 1));
+  }
   ASSERT_TRUE(sites.machine(1).wide().changing);
   ASSERT_EQ(sites.machine(1).leader_site(), 1U);
   const auto told = [&](SiteId site) {
@@ -314,6 +319,8 @@ TEST(LogicalMachine, ATimeOutOfATimerThatWasSetAnewChangesNothing) {
 
 TEST(LogicalMachine, ALinkThatShowsNoAcknowledgementIsReRoutedMoreAndMoreSlowly) {
   Sites sites(3, WideProtocol::kPaxos);
+  // Later versions give only large messages so much time.
+  sites.change_application(0, [](auto& application) { application.set_rules(8); });
   sites.execute(0, {testing::event_of_update(sites.update(1))});
   const auto timer_of = [&](SiteId site) { return link_timer(sites.machine(0), site); };
   Duration last{0};

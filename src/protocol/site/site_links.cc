@@ -15,6 +15,18 @@ namespace {
 // site that catches up is larger than the smallest bound.
 constexpr std::size_t kMoreWhileAcknowledged = limits::kMaxBatchBytes;
 
+// A longer timeout helps only while the copy that a new pair sends may still be on its way. That is
+// the first message, or a small window (blink/forwarder.cc). Servers may differ on the link's rate,
+// so this function assumes a low one.
+Duration longest_useful_timeout(const blink::Link& link, Duration first) {
+  constexpr Duration kLongRoundTrip = 3s;
+  constexpr std::size_t kFirstWindowBytes = 64 << 10;
+  constexpr std::size_t kBytesPerMs = 8;
+  const std::size_t bytes = std::max(link.unacknowledged().front().bytes(),
+                                     std::min(link.queued_bytes(), kFirstWindowBytes));
+  return std::max(first, kLongRoundTrip) + 1ms * static_cast<std::int64_t>(bytes / kBytesPerMs);
+}
+
 }  // namespace
 
 SiteLinks::SiteLinks(const ClusterConfig& config, SiteId self, const SiteMemory& memory,
@@ -114,7 +126,11 @@ void SiteLinks::monitor(SiteId site, blink::Link& link, LmOutputs& out) {
   // The timeout doubles after each full cycle through the virtual links, up to 32-fold.
   const std::uint64_t links = blink::virtual_links(config_.sites[self_], config_.sites[site]);
   const std::uint64_t cycles = std::min<std::uint64_t>(link.failures() / links, 5);
-  timers_.arm(kLinkTimer | site, config_.timeouts.link * (1LL << cycles), out);
+  Duration timeout = config_.timeouts.link * (1LL << cycles);
+  if (rules_.has(Feature::kEndingBackOffs)) {
+    timeout = std::min(timeout, longest_useful_timeout(link, config_.timeouts.link));
+  }
+  timers_.arm(kLinkTimer | site, timeout, out);
 }
 
 void SiteLinks::send(SiteId to, wire::LeafType type, Bytes body, wire::BatchPtr attachment) {

@@ -11,6 +11,7 @@
 #include <set>
 #include <vector>
 
+#include "common/features.h"
 #include "common/metrics.h"
 #include "protocol/site/blink/link.h"
 #include "protocol/site/machine_outputs.h"
@@ -44,6 +45,9 @@ class SiteLinks {
   // the forwarder's own vote. It then needs a quorum of the site, and replaces the forwarder. With
   // that vote, it replaces the peer (blink/virtual_links.h).
   bool lacks_forwarder(const wire::LmTimeout& timeout) const;
+
+  // The machine calls this before each batch of events.
+  void set_rules(Rules rules) { rules_ = rules; }
 
   // These two return false, and count the reason, if the leaf is to be ignored.
   bool take_message(SiteId from, const wire::Leaf& leaf, LmOutputs& out);
@@ -90,6 +94,7 @@ class SiteLinks {
   std::optional<blink::OutMessage> latest_ack_;
 
   // These belong to the batch that is being executed.
+  Rules rules_ = Rules::oldest();
   std::vector<Output> outputs_;
   std::set<SiteId> to_renumber_;
   bool is_ack_due_ = false;

@@ -43,6 +43,20 @@ TEST_F(SiteLinksTest, TheTimerRunsUntilAllThatItCoversIsAcknowledged) {
   EXPECT_FALSE(timers_.is_armed(kLinkTimer | 1));
 }
 
+TEST_F(SiteLinksTest, TheTimeoutGrowsOnlyForMessagesThatMayNeedTheTime) {
+  links_.set_rules(Rules::newest());
+  links_.send(1, wire::LEAF_UPDATE, "small");
+  links_.send(2, wire::LEAF_UPDATE, Bytes(2 << 20, 'x'));
+  flush();
+  wire::LmTimeout timeout;
+  for (std::uint32_t i = 0; i < 200; ++i) {
+    timeout.set_timer(kLinkTimer | (1 + i % 2));
+    links_.on_link_timeout(timeout, out_);
+  }
+  EXPECT_EQ(timers_.all().at(0).after, config_.timeouts.link);
+  EXPECT_EQ(timers_.all().at(1).after, 32 * config_.timeouts.link);
+}
+
 TEST_F(SiteLinksTest, ARenumberedLinkIsSilentUntilItsSkipIsAcknowledged) {
   links_.send(1, wire::LEAF_UPDATE, "dropped");
   links_.renumber(1);

@@ -389,6 +389,7 @@ void WideAgreement::step(agreement::Event event, LmOutputs& out) {
   events.push_back(std::move(event));
   while (!events.empty()) {
     agreement::Actions actions;
+    core_->set_rules(application_.rules());
     core_->step(std::move(events.front()), actions);
     events.pop_front();
     for (agreement::Send& each : actions.sends) send(std::move(each), events);

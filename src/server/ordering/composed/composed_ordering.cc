@@ -331,6 +331,7 @@ void ComposedOrdering::follow_gate(const VotingGate::Actions& actions) {
 void ComposedOrdering::finish_step() {
   evidence_.show_stored();  // only in the first step
   shared_.convicts.follow(state_.order.rules());
+  agreement_.set_rules(state_.order.rules());
 
   // 1. Everything below depends on whether this server, and then its site, may vote.
   follow_gate(gate_.observe(standing_of(agreement_.progress())));
@@ -385,8 +386,7 @@ void ComposedOrdering::follow_last_leaders() {
                        {wide.view, wide.changing, wide.committed});
   if (!voting()) return;
   if (last_leaders_.skips_server()) {
-    executor_.step(now.changing ? agreement::Event(agreement::TimerFired{kProgress})
-                                : agreement::Event(agreement::SuspectLeader{now.view}));
+    executor_.step(agreement::SuspectLeader{now.view, /*skips=*/true});
   }
   // A site ignores that timeout while it asks the others whether it has lost state.
   if (recovery_.is_unsure() || machine_.memory().asks() || machine_.memory().learns()) return;

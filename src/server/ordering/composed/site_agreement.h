@@ -28,6 +28,7 @@ class SiteAgreement {
 
   // Precedes all other calls.
   Status open(const std::vector<agreement::Record>& log, const VotingGate& gate, bool has_terms);
+  void set_rules(Rules rules) { core_->set_rules(rules); }
   [[nodiscard]] Decisions replay();
   [[nodiscard]] Decisions step(agreement::Event event);
   // Makes the peers answer with their stable checkpoint, if that is above `stored`.

@@ -1,0 +1,184 @@
+// Peers leave a view together, and a doubled timeout ends with its cause.
+#include <gtest/gtest.h>
+
+#include <optional>
+
+#include "protocol/agreement/progress_watch.h"
+#include "protocol/agreement/testing/driver.h"
+
+namespace steward::agreement {
+namespace {
+
+constexpr Duration kFirstTimeout = 100ms;
+
+Options joint_options(Protocol protocol, bool is_site) {
+  Options options;
+  options.self = 2;
+  options.quorums = protocol == Protocol::kPbft ? Quorums{4, 1, true} : Quorums{3, 1, false};
+  options.view_change_timeout = kFirstTimeout;
+  options.view_change_cap = 8 * kFirstTimeout;
+  options.reliable = options.asks_first = is_site;
+  return options;
+}
+
+std::optional<Duration> timeout_in(const Actions& actions) {
+  std::optional<Duration> after;
+  for (const TimerChange& change : actions.timers) {
+    if (change.timer == ProgressWatch::kTimer) after = change.after;
+  }
+  return after;
+}
+
+View agreed_in(const Actions& actions) {
+  return actions.sends.empty() ? 0 : actions.sends.back().body.status().agreed_view();
+}
+
+class JointPeer : public Driver {
+ public:
+  explicit JointPeer(Protocol protocol, bool is_site = false)
+      : Driver(protocol, joint_options(protocol, is_site)) {
+    core().set_rules(Rules::newest());
+  }
+
+  View view() { return core().progress().view; }
+  Actions time_out() {
+    step(WorkExpected{true});
+    return step(TimerFired{ProgressWatch::kTimer});
+  }
+  Actions hear_suspicion(PeerId from, View view = 0) {
+    wire::AgreementMessage body;
+    body.mutable_status()->set_view(view);
+    body.mutable_status()->set_impatient(true);
+    return receive(from, body);
+  }
+  Actions hear_agreement(PeerId from, View view = 1) {
+    wire::AgreementMessage body;
+    body.mutable_status()->set_agreed_view(view);
+    return receive(from, body);
+  }
+  Actions commit() {
+    const wire::BatchPtr batch = wire::make_batch({"an update"});
+    wire::AgreementMessage body;
+    body.mutable_committed()->set_sequence(core().progress().committed + 1);
+    body.mutable_committed()->set_digest(batch->digest.str());
+    for (int i = 0; i < 3; ++i) body.mutable_committed()->add_proofs("proof");
+    return receive(1, body, batch);
+  }
+  // This works only under Paxos, and passes over the views that this peer would lead.
+  void replace_leader() {
+    const View next = view() + 3;
+    hear_suspicion(0, next - 1);
+    hear_suspicion(1, next - 1);
+    wire::AgreementMessage body;
+    body.mutable_new_view()->set_view(next);
+    receive(0, body);
+  }
+  void pass(int ticks) {
+    for (; ticks > 0; --ticks) step(TimerFired{ProgressWatch::kCalmTimer});
+  }
+  // Returns the timeout with which the wait for this batch began.
+  std::optional<Duration> await_batch(int ticks) {
+    const auto timeout = timeout_in(step(WorkExpected{true}));
+    pass(ticks);
+    commit();
+    step(WorkExpected{false});
+    return timeout;
+  }
+};
+
+TEST(JointChange, AByzantinePeerAndATimeoutDoNotMakeAPeerLeave) {
+  for (const bool is_site : {false, true}) {
+    JointPeer peer(Protocol::kPbft, is_site);
+    EXPECT_EQ(agreed_in(peer.time_out()), 0U);
+    EXPECT_EQ(agreed_in(peer.hear_agreement(0, 1000)), 1U);
+    EXPECT_EQ(peer.view(), 0U);
+    peer.hear_agreement(1);
+    EXPECT_EQ(peer.view(), 1U);
+  }
+}
+
+TEST(JointChange, AgreementOutlastsProgressAndASnapshot) {
+  JointPeer saved(Protocol::kPbft, true);
+  saved.time_out();
+  saved.hear_agreement(0);
+  EXPECT_EQ(agreed_in(saved.commit()), 1U);
+  JointPeer peer(Protocol::kPbft, true);
+  ASSERT_TRUE(peer.core().restore(saved.core().save()));
+  peer.hear_agreement(1);
+  EXPECT_EQ(peer.view(), 1U);
+}
+
+TEST(JointChange, APeerThatHasMissedViewsJoinsInOneStep) {
+  JointPeer peer(Protocol::kPbft);
+  peer.hear_suspicion(0, 40);
+  EXPECT_EQ(agreed_in(peer.hear_suspicion(1, 40)), 41U);
+  peer.hear_agreement(0, 41);
+  peer.hear_agreement(1, 41);
+  EXPECT_EQ(peer.view(), 41U);
+}
+
+TEST(JointChange, AnIdlePaxosServerJoinsOnlyAPeerThatKnowsItsLastBatch) {
+  JointPeer idle(Protocol::kPaxos);
+  idle.hear_suspicion(1);
+  EXPECT_EQ(idle.view(), 1U);
+
+  JointPeer served(Protocol::kPaxos);
+  served.step(WorkExpected{true});
+  served.hear_suspicion(1);
+  served.commit();
+  served.step(WorkExpected{false});
+  served.hear_suspicion(1);
+  EXPECT_EQ(served.view(), 0U);
+}
+
+TEST(JointChange, ASiteThatHasMissedMessagesIsToldOfTheAgreement) {
+  JointPeer rested(Protocol::kPbft, true);
+  const wire::AgreementMessage question = rested.step(LinkSkipped{1}).sends.at(0).body;
+  JointPeer peer(Protocol::kPbft, true);
+  EXPECT_TRUE(peer.receive(3, question).sends.at(0).body.has_status());
+  peer.hear_suspicion(0);
+  peer.hear_suspicion(1);
+  const Actions answer = peer.receive(3, question);
+  ASSERT_EQ(agreed_in(answer), 1U);
+  EXPECT_FALSE(answer.sends.back().body.status().has_missed());
+}
+
+TEST(JointChange, APaxosSiteBetweenViewsJoinsOneThatGivesUpTheNewView) {
+  JointPeer peer(Protocol::kPaxos, true);
+  peer.time_out();
+  peer.hear_suspicion(0);
+  ASSERT_EQ(peer.view(), 1U);
+  peer.hear_suspicion(0, 1);
+  EXPECT_EQ(peer.view(), 2U);
+}
+
+TEST(JointChange, BeforeTheRaiseAServerFollowsAgreementAndASiteIgnoresIt) {
+  for (const bool is_site : {false, true}) {
+    JointPeer peer(Protocol::kPbft, is_site);
+    peer.core().set_rules(Rules::first_with(Feature::kPace));
+    peer.hear_agreement(0);
+    EXPECT_EQ(peer.view(), 0U);
+    peer.hear_agreement(1);
+    EXPECT_EQ(peer.view(), is_site ? 0U : 1U);
+  }
+}
+
+TEST(EndingBackOff, OneBatchUndoesAllReportsThatWereInVain) {
+  JointPeer peer(Protocol::kPaxos, true);
+  for (int i = 0; i < 30; ++i) peer.time_out();
+  EXPECT_EQ(timeout_in(peer.time_out()), 8 * kFirstTimeout);
+  EXPECT_EQ(timeout_in(peer.commit()), kFirstTimeout);
+}
+
+TEST(EndingBackOff, ATimeoutStaysLongWhileWorkIsSlowAndShrinksInACalm) {
+  JointPeer peer(Protocol::kPaxos, true);
+  for (int i = 0; i < 30; ++i) peer.replace_leader();
+  for (int i = 0; i < 8; ++i) EXPECT_EQ(peer.await_batch(2), 8 * kFirstTimeout);
+  for (const int factor : {4, 2, 1}) {
+    peer.pass(8);
+    EXPECT_EQ(peer.await_batch(0), factor * kFirstTimeout);
+  }
+}
+
+}  // namespace
+}  // namespace steward::agreement
