@@ -60,6 +60,16 @@ class BadDay : public WorldCase, public testing::WithParamInterface<WideProtocol
     world_->inject(Block{others, {server}, on});
   }
 
+  // The leader site sends to this server. The Steward protocol has no links, and begins with server
+  // 0.
+  ServerIndex chosen_peer_in(SiteId site) {
+    const wire::StatusReply sender = status({0, 0});
+    for (const auto& link : sender.links()) {
+      if (link.site() == site) return link.peer();
+    }
+    return 0;
+  }
+
   // It is a little more than the first failure of a leader site costs.
   static Duration usual_failover() { return GetParam() == WideProtocol::kSteward ? 32s : 9s; }
 };
@@ -94,16 +104,19 @@ TEST_P(BadDay, EarlierFailoversDoNotSlowTheNext) {
 
 TEST_P(BadDay, ASiteThatReturnsWithADeadServerSoonWrites) {
   inject_in<Crash>(2);
-  for (int i = 0; i < 80; ++i) {
+  // The links drop so long a queue, and pace does not judge them afterwards.
+  for (int i = 0; i < 320; ++i) {
     begin_write(0);
-    world_->run_for(20s);
+    world_->run_for(5s);
   }
+  // The worst moment is just after the other sites have chosen the server that stays dead.
+  const ServerIndex earlier_peer = chosen_peer_in(2);
+  while (GetParam() != WideProtocol::kSteward && chosen_peer_in(2) == earlier_peer) {
+    world_->run_for(100ms);
+  }
+  world_->run_for(1s);
   inject_in<Restart>(2);
-  ServerIndex chosen_peer = 0;
-  for (const wire::StatusReply sender = status({0, 0}); const auto& link : sender.links()) {
-    if (link.site() == 2) chosen_peer = link.peer();
-  }
-  world_->inject(Crash{{2, chosen_peer}});
+  world_->inject(Crash{{2, chosen_peer_in(2)}});
   EXPECT_LT(time_of_write(2), 15s);
 }
 
