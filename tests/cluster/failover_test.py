@@ -27,6 +27,7 @@ class Failovers(unittest.TestCase):
         failover.start()
         for number in range(KILLS):
             self.assertEqual(failover.kill_once(number).faults, [])
+        self.assertEqual(failover.restart_once(KILLS, (0, failover.leads()[1]))[1], [])
         self.assertEqual(failover.lost_since(), [])
 
 

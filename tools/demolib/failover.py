@@ -1,8 +1,9 @@
 """Kills the leader of a flat PBFT cluster, or cuts off the leader site of one of three sites, again
-and again under a workload: what tools/failover shows and its test checks."""
+and again under a workload, or restarts all servers in turn. tools/failover shows the results."""
 
 import time
 from collections import namedtuple
+from collections.abc import Iterable
 
 from demolib.cluster import Cluster, ClusterError
 from demolib.history import check
@@ -12,6 +13,8 @@ from demolib.workload import Gateway, Workload
 PATIENCE_S = 60
 # A repetition is over after so many updates of each client before the leader is lost and after it.
 UPDATES = 5
+# A restarted server runs for so long before the next one stops.
+SETTLE_S = 1.0
 
 # gap_s: the longest time without an acknowledged update, from the last one before the kill until
 # work had gone on. wait_s: the longest that one client waited for one answer. faults: what the
@@ -19,10 +22,16 @@ UPDATES = 5
 Kill = namedtuple("Kill", "leader gap_s wait_s back_s updates unknown faults")
 
 
-def new_cluster(steward, directory, timeouts=(), sites=1):
+def longest_gap(moments: Iterable[float], begun: float, until: float) -> float:
+    """Returns the longest interval without any of the moments that ends between the two times."""
+    times = sorted(one for one in moments if one < until) + [until]
+    return max(after - before for before, after in zip(times, times[1:]) if after > begun)
+
+
+def new_cluster(steward, directory, timeouts=(), sites=1, wide="paxos"):
     """One site of four servers: PBFT as it is without sites, with views that change. Or several,
     far from each other."""
-    return Cluster(steward, directory, "paxos", "pbft", sites=sites, shaped=sites > 1,
+    return Cluster(steward, directory, wide, "pbft", sites=sites, shaped=sites > 1,
                    timeouts=timeouts)
 
 
@@ -60,9 +69,7 @@ class Failover:
 
     def kill_once(self, number):
         """One repetition: the leader is lost under the workload and comes back."""
-        gateways = [Gateway(f"gateway {site}", port, strong=True)
-                    for site, port in enumerate(self.cluster.gateway_ports)]
-        work = self.wait("the gateways answer", lambda: self.new_work(gateways, number))
+        work = self.wait("the gateways answer", lambda: self.new_work(number))
         try:
             self.progress(work.clients)
             view, leader = self.wait("there is a leader", self.leads)
@@ -77,19 +84,40 @@ class Failover:
             back_s = time.monotonic() - until
         finally:
             stopped = work.stop()
-        final = work.final_reads(gateways[0])
-        self.expected.update((one.key, one.result) for one in final)
-        faults = check(work.history() + final)
-        if not stopped:
-            faults.append("a client hangs")
+        faults = self.faults_of(work, stopped)
         if led_on:
             faults.append(f"view {view} went on without its leader")
-        times = [one for one in work.updates() if one <= until]
-        first = max([i for i, one in enumerate(times) if one <= killed], default=0)
-        gap_s = max(after - before for before, after in zip(times[first:], times[first + 1:]))
+        gap_s = longest_gap(work.updates(), killed, until)
         wait_s = max(one.completed - one.invoked for client in left for one in client.operations
                      if one.known())
         return Kill(leader, gap_s, wait_s, back_s, len(work.updates()), work.unknown(), faults)
+
+    def restart_once(self, number: int, server: tuple[int, int] | None) -> tuple[float, list[str]]:
+        """Stops the server, if one is given, with SIGTERM and starts it again. Returns the longest
+        pause at any one gateway, and the faults. Reads count, because these gateways order them."""
+        work = self.wait("the gateways answer", lambda: self.new_work(number))
+        try:
+            self.progress(work.clients, 2)
+            begun = time.monotonic()
+            if server:
+                self.cluster.stop_server(*server)
+                self.progress(work.clients, 2)
+                self.cluster.start_server(*server)
+            time.sleep(SETTLE_S)
+            self.progress(work.clients, 2)
+            until = time.monotonic()
+        finally:
+            stopped = work.stop()
+        # `steward status` takes enough processor time to cause a pause of its own.
+        self.wait("all servers have caught up", lambda: self.connected() and self.equal())
+        answers = [[one.completed for client in work.clients if client.gateway == gateway
+                    for one in client.operations if one.known()] for gateway in work.gateways]
+        return max(longest_gap(one, begun, until) for one in answers), self.faults_of(work, stopped)
+
+    def faults_of(self, work: Workload, has_stopped: bool) -> list[str]:
+        final = work.final_reads(work.gateways[0])
+        self.expected.update((one.key, one.result) for one in final)
+        return check(work.history() + final) + ([] if has_stopped else ["a client hangs"])
 
     def lost_since(self):
         """Keys that no longer hold what they held at the end of their repetition."""
@@ -99,14 +127,16 @@ class Failover:
             return [key for key, value in self.expected.items()
                     if redis.command("GET", key) != value]
 
-    def new_work(self, gateways, number):
+    def new_work(self, number):
+        gateways = [Gateway(f"gateway {site}", port, strong=True)
+                    for site, port in enumerate(self.cluster.gateway_ports)]
         try:
             return Workload(gateways, f"kill {number}", self.clients, number, self.pause_s)
         except OSError:
             return None
 
-    def progress(self, clients):
-        targets = [len(one.updates) + UPDATES for one in clients]
+    def progress(self, clients, updates=UPDATES):
+        targets = [len(one.updates) + updates for one in clients]
         self.wait("work goes on", lambda: all(
             len(one.updates) >= target for one, target in zip(clients, targets)), 0.005)
 

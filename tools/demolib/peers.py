@@ -86,14 +86,14 @@ def leads_etcd(port: int) -> bool:
     return "leader" in status and status["leader"] == status["header"]["member_id"]
 
 
-def spawn(stack: ExitStack, directory: str, *command: str) -> int:
+def spawn(stack: ExitStack, directory: str, *command: str) -> subprocess.Popen[bytes]:
     if shutil.which(command[0]) is None:
         raise ClusterError(f"{command[0]} is not installed: run tools/setup --peers")
     process = stack.enter_context(subprocess.Popen(
         command, cwd=directory, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
         preexec_fn=die_with_parent))
     stack.callback(process.kill)
-    return process.pid
+    return process
 
 
 def has_etcd(notes: list[str]) -> bool:
@@ -103,16 +103,22 @@ def has_etcd(notes: list[str]) -> bool:
     return True
 
 
-def spawn_etcd(stack: ExitStack, directory: str, clients: list[int], inner: list[int],
-               outer: list[int], *options: str) -> list[int]:
+def etcd_commands(clients: list[int], inner: list[int], outer: list[int],
+                  *options: str) -> list[list[str]]:
     """Each member listens for the others on its `inner` port, which they reach through its `outer` one."""
     url = f"http://{HOST}:"
     members = ",".join(f"m{i}={url}{port}" for i, port in enumerate(outer))
-    return [spawn(stack, directory, "etcd", f"--name=m{i}", f"--initial-cluster={members}",
-                  f"--listen-client-urls={url}{port}", f"--advertise-client-urls={url}{port}",
-                  f"--listen-peer-urls={url}{inner[i]}",
-                  f"--initial-advertise-peer-urls={url}{outer[i]}", *options)
+    return [["etcd", f"--name=m{i}", f"--initial-cluster={members}",
+             f"--listen-client-urls={url}{port}", f"--advertise-client-urls={url}{port}",
+             f"--listen-peer-urls={url}{inner[i]}",
+             f"--initial-advertise-peer-urls={url}{outer[i]}", *options]
             for i, port in enumerate(clients)]
+
+
+def spawn_etcd(stack: ExitStack, directory: str, clients: list[int], inner: list[int],
+               outer: list[int], *options: str) -> list[int]:
+    return [spawn(stack, directory, *command).pid
+            for command in etcd_commands(clients, inner, outer, *options)]
 
 
 def start_etcd(stack: ExitStack, directory: str) -> Store:
@@ -125,7 +131,7 @@ def start_etcd(stack: ExitStack, directory: str) -> Store:
 def start_redis(stack: ExitStack, directory: str) -> Store:
     ports = free_ports(1)
     pid = spawn(stack, directory, "redis-server", "--bind", HOST, "--port", str(ports[0]),
-                "--save", "", "--appendonly", "yes", "--appendfsync", "always")
+                "--save", "", "--appendonly", "yes", "--appendfsync", "always").pid
     return Store("redis-server", "redis", wait_for_port("redis-server", ports, takes_writes), [pid])
 
 
