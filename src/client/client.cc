@@ -187,6 +187,7 @@ void Client::send_copies(RequestId id, Request& request, ServerList to, Output& 
   request.was_sent |= !to.empty();
   request.waits = 0;
   request.looked = servers_.now();
+  request.pause_probe.reset();
   request.evidence.copy_sent(next_request_);
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
   if (!to.empty()) out.sends.push_back({std::move(to), *request.signed_message, id});
@@ -256,7 +257,7 @@ bool Client::keeps_waiting(Request& request, Output& out) {
   }
   // Small updates pass large ones by design.
   const RequestId prompt = prompt_.newest(heavy ? request.payload.size() : 0);
-  if (!request.evidence.take_overtaking(prompt)) return true;
+  if (!request.evidence.take_overtaking(prompt)) return !is_pause_needless(request, out);
   steward::probe<"client repeats an overtaken update">();
   return false;
 }

@@ -146,8 +146,6 @@ class Client {
 
   std::size_t outstanding() const { return requests_.size(); }
   std::size_t sessions() const { return sessions_.size(); }
-  // How much later than after T0 it now repeats an update, because recent answers were slow.
-  Duration extra_delay() const { return options_.retry * (delay_.periods() - 1); }
   // Answers of each server that contradict what was accepted.
   const std::vector<std::uint64_t>& lies() const { return lies_; }
 
@@ -187,10 +185,11 @@ class Client {
     bool was_sent = false;              // in this session, to whomever
     Sequence seen = 0;                  // what had been executed when it was signed
     Refusals refusals;
-    std::uint32_t waited = 0;            // in T0, since it was first sent
-    std::uint32_t patience = 0;          // of a heavy one, in T0 for each attempt; else 0
-    Servers::Moment looked = 0;          // when it was last sent, or waited on
-    std::optional<ServerIndex> refuser;  // the first to get it, if that has refused it
+    std::uint32_t waited = 0;                  // in T0, since it was first sent
+    std::uint32_t patience = 0;                // of a heavy one, in T0 for each attempt; else 0
+    Servers::Moment looked = 0;                // when it was last sent, or waited on
+    std::optional<ServerIndex> refuser;        // the first to get it, if that has refused it
+    std::optional<std::uint64_t> pause_probe;  // the last probe since its last copy
     RetryEvidence evidence;
 
     // Returns the servers that have sent a result or a refusal.
@@ -228,6 +227,8 @@ class Client {
   void update_is_late(RequestId id, Request& request, Output& out);
   bool ask_for_missing_replies(RequestId id, Request& request, Output& out);
   bool keeps_waiting(Request& request, Output& out);
+  bool is_pause_needless(Request& request, Output& out);
+  bool is_among_oldest_small(const Request& request) const;
   bool is_under_way(const Request& request, Output& out);
   static wire::ClientMessage query_message(RequestId id, const Request& request);
   void begin_read(RequestId id, Request& request, Output& out);

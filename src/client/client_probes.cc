@@ -5,6 +5,7 @@
 
 #include "client/client.h"
 #include "client/timers.h"
+#include "common/probe.h"
 #include "wire/sessions.h"
 
 namespace steward::client {
@@ -43,6 +44,38 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
   if (options_.trust.include_correct(alike) || options_.trust.are_quorum(servers_in(standings_))) {
     begin(out);
   }
+}
+
+// A pause protects servers that are busy or unreachable. Those that have answered the last period's
+// probe are neither. Their links may still be full, so only a few small updates are repeated.
+bool Client::is_pause_needless(Request& request, Output& out) {
+  if (!is_among_oldest_small(request)) return false;
+  ServerList prompt;
+  for (ServerIndex server = 0; request.pause_probe && server < probed_.size(); ++server) {
+    if (probed_[server] >= *request.pause_probe) prompt.push_back(server);
+  }
+  if (options_.trust.are_majority(prompt)) {
+    steward::probe<"client ends a pause because the servers answer">();
+    return true;
+  }
+  probe(out);
+  request.pause_probe = probes_;
+  return false;
+}
+
+bool Client::is_among_oldest_small(const Request& request) const {
+  constexpr std::size_t kSmallBytes = 5 << 10;
+  constexpr std::size_t kBytesForSignature = 1 << 10;  // This stands for the work of verifying it.
+  constexpr std::size_t kBudgetBytes = 12 << 10;
+  if (request.payload.size() > kSmallBytes) return false;
+  std::size_t bytes = 0;
+  for (const auto& [id, one] : requests_) {
+    if (!one.signed_message || one.payload.size() > kSmallBytes) continue;
+    bytes += one.payload.size() + kBytesForSignature;
+    if (bytes > kBudgetBytes) return false;
+    if (&one == &request) return true;
+  }
+  return false;
 }
 
 void Client::await_standings(RequestId id, Output& out) {

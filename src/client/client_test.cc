@@ -119,7 +119,7 @@ TEST_F(ClientTest, AfterASlowAnswerItRepeatsLaterAndStillAvoidsTheServer) {
     submit();
     const Send first = last_send();
     client_.timer_fired(armed(2s), out_);
-    EXPECT_EQ(out_.sends.size(), sequence == 1 ? 1U : 0U);
+    EXPECT_EQ(last_send().message.has_update(), sequence == 1);
     for (const ServerIndex from : {0U, 1U}) reply(from, update_of(first), sequence, "yes");
     if (sequence == 1) continue;
     submit();
@@ -184,6 +184,7 @@ TEST_F(ClientTest, ALiarIsOutvotedAndCountedAlsoWhenLate) {
 }
 
 TEST_F(ClientTest, SilenceMakesItAskAllWithDoublingPauses) {
+  client_.probe(out_);  // No further probe follows, because its timer never fires.
   submit();
   last_send();
   for (const Duration pause : {2s, 4s, 8s, 16s, 16s}) {

@@ -12,7 +12,8 @@
 namespace steward::client {
 namespace {
 
-// Four servers, of which one may be Byzantine. They answer probes, but no update by themselves.
+// Four servers, of which one may be Byzantine. They answer probes late, and no update by
+// themselves.
 class BackedOffClient : public testing::Test {
  protected:
   static constexpr Duration kT0 = 2s;
@@ -71,20 +72,24 @@ class BackedOffClient : public testing::Test {
       if (change.after) timers_[change.timer] = now_ + *change.after;
     }
     for (const Send& send : std::exchange(out_.sends, {})) {
+      if (send.update != 0) ++updates_sent_;
+      if (send.message.has_query()) last_probe_ = send.message.query().id();
       if (send.update == 1) copies_.insert(copies_.end(), send.to.begin(), send.to.end());
     }
   }
   void pass(Duration time) {
     const Duration end = now_ + time;
     wire::ClientMessage standing;
-    standing.mutable_query_reply()->set_id(wire::kProbeIds);
     while (!timers_.empty()) {
       const auto [timer, due] =
           *std::ranges::min_element(timers_, {}, [](const auto& one) { return one.second; });
       if (due > end) break;
       now_ = due;
       timers_.erase(timer);
-      for (ServerIndex server = 0; server < 4; ++server) client_.received(server, standing, out_);
+      for (ServerIndex server = 0; server < 4; ++server) {
+        standing.mutable_query_reply()->set_id(server < prompt_ ? last_probe_ : wire::kProbeIds);
+        client_.received(server, standing, out_);
+      }
       client_.timer_fired(timer, out_);
       carry_out();
     }
@@ -107,6 +112,9 @@ class BackedOffClient : public testing::Test {
   Duration now_{0};
   std::map<TimerId, Duration> timers_;
   ServerList copies_;
+  std::size_t updates_sent_ = 0;
+  std::uint64_t last_probe_ = wire::kProbeIds;
+  ServerIndex prompt_ = 0;  // So many servers answer probes in time.
 };
 
 TEST_F(BackedOffClient, AsksTheOthersWithinAPeriodOfAnAnswer) {
@@ -248,6 +256,27 @@ TEST_F(BackedOffClient, OnlyAPromptUpdateOfItsSizeOvertakesALargeOne) {
   complete_another(kLarge);
   EXPECT_EQ(copies_during(kT0).size(), 1U);
   EXPECT_EQ(copies_during(7 * kT0), ServerList{});
+}
+
+TEST_F(BackedOffClient, APauseEndsWhenAQuorumAnswersAProbeInTime) {
+  back_off(kSmall);
+  prompt_ = 1;
+  EXPECT_EQ(copies_during(3 * kT0), ServerList{});
+  prompt_ = 3;
+  EXPECT_EQ(copies_during(kT0).size(), 4U);
+  EXPECT_EQ(copies_during(kT0), ServerList{});
+  prompt_ = 0;
+  EXPECT_EQ(copies_during(6 * kT0), ServerList{});
+}
+
+TEST_F(BackedOffClient, AnsweredProbesRepeatOnlyAFewSmallUpdates) {
+  submit(20'000);
+  for (int i = 0; i < 100; ++i) submit(kSmall);
+  copies_during(7 * kT0);
+  prompt_ = 4;
+  updates_sent_ = 0;
+  EXPECT_EQ(copies_during(2 * kT0), ServerList{});
+  EXPECT_EQ(updates_sent_, 11U);
 }
 
 TEST_F(BackedOffClient, NewServersDoNotInheritTheBackOff) {

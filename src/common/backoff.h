@@ -6,7 +6,15 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "common/time.h"
+
 namespace steward {
+
+// Returns `first` after so many doublings, or `cap` if that is less. It cannot overflow.
+constexpr Duration doubled(Duration first, std::uint64_t times, Duration cap) {
+  for (; times > 0 && first > Duration(0) && first < cap; --times) first *= 2;
+  return std::min(first, cap);
+}
 
 // Learns from recent answers how many periods to wait before the first repeat.
 class ObservedDelay {

@@ -88,6 +88,11 @@ enum class Feature : std::uint8_t {
   kPostponedRepeats,
   kJointViewChanges,
   kEndingBackOffs,
+  kChangeEndsRenewal,
+  kDiscardedBatches,
+  kHearingChecks,
+  kAttestedCopies,
+  kMovableLead,
   kCount,
 };
 
@@ -230,6 +235,16 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kJointViewChanges, 9, "A timeout makes no server or site leave its view alone."},
     {Feature::kEndingBackOffs, 9,
      "The timeouts of views and links do not stay long after an outage."},
+    {Feature::kChangeEndsRenewal, 9, "A pending change ends a key renewal that is under way."},
+    {Feature::kDiscardedBatches, 9,
+     "A site stops waiting for a batch once all other sites have said that it is discarded."},
+    {Feature::kHearingChecks, 9,
+     "The Steward protocol keeps repeating batches only for a server that can hear them."},
+    {Feature::kAttestedCopies, 9,
+     "Operators can end the quarantine of disk copies by attesting that they are complete."},
+    {Feature::kMovableLead, 9,
+     "Messages take a detour around a broken link, and the lead moves from a server that stops, "
+     "from an unfit site, or at an operator's request."},
 }};
 
 // New clusters begin with these rules.

@@ -15,6 +15,7 @@
 #include "crypto/fingerprint.h"
 #include "process/chain_file.h"
 #include "process/exit_code.h"
+#include "process/handover.h"
 #include "process/monitor/status_counters.h"
 #include "process/monitoring.h"
 #include "process/options.h"
@@ -333,12 +334,15 @@ class Process {
     if (endpoint_) endpoint_->pages().announce_stop(monitor::Pages::Clock::now());
     supervisor_.pages().announce_stop(monitor::Pages::Clock::now());
     while (!told_to_stop && !(*host)->stop_unless_stuck()) told_to_stop = wait_for_stop_signal(1s);
+    std::string handover;
     if (told_to_stop) {
       limit_stop();
+      handover = hand_over(**host, own_.chain.current().config.timeouts.view_change);
       if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
     }
     deadline_.set_has_saved_steps((*host)->has_saved_steps());
     host->reset();
+    if (!handover.empty()) log::info("{}", handover);
     if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
     if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
       if (own_.chain.current().config.sites.size() > 1 || copies() > 1) {

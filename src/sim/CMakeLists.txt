@@ -14,7 +14,7 @@ steward_library(sim
     cluster/client_pool.cc cluster/cluster.cc attacks/corruption.cc faults/disk_faults.cc
     cluster/epoch_driver.cc faults/fault_injector.cc cluster/supervisor.cc
     attacks/attacks_pace.cc checks/pace_bound.cc checks/convict_check.cc
-    attacks/attacks_quarantine.cc faults/lost_site.cc
+    attacks/attacks_quarantine.cc faults/lost_site.cc faults/restored_cluster.cc
     workloads/bulk_writers.cc
     attacks/attacks_messages.cc checks/naive_rules.cc checks/naive_store.cc
     checks/subscriber_check.cc workloads/confined_writer.cc workloads/follower_host.cc
@@ -24,6 +24,7 @@ steward_library(sim
     workloads/queue_consumer.cc
     faults/missed_installation.cc drawn_limits.cc
     budget.cc profile.cc checks/answer_bound.cc faults/fault_family.cc
+    checks/failover_bound.cc checks/wait_log.cc faults/bad_days.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_fail_on_violations(steward_sim)
@@ -37,6 +38,6 @@ steward_test(sim
     cluster/supervisor_test.cc
     attacks/attacks_pace_test.cc workloads/message_users_test.cc workloads/collection_users_test.cc
     checks/reference_test.cc testing/violations_test.cc budget_test.cc profile_test.cc checks/answer_bound_test.cc
-    faults/lost_voter_test.cc
+    faults/lost_voter_test.cc checks/failover_bound_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)

@@ -181,16 +181,14 @@ inline Duration pause_below_saturation(Duration crossing, std::uint32_t updates_
 // check of pace therefore ends the updates of each site that has met the bound.
 inline bool pace_updates_end(Duration best_mean, Duration bound) { return best_mean <= bound; }
 
-// "Clients pause longer after an outage". Their own pauses do not count as unfairness of the
-// servers, but the bound of progress includes them. `extra_delay` is the client's own estimate.
-// A request from the time of the faults may also have reached the longest retry period.
-inline Duration longest_retry_period(const ClusterConfig& config) {
-  return 8 * config.timeouts.client_retry;
+// "A large update is repeated late", because its copies could overload the links.
+inline Duration time_to_repeat(const ClusterConfig& config, bool are_updates_small) {
+  return are_updates_small ? Duration(0) : 8 * config.timeouts.client_retry;
 }
-inline Duration own_pause(const ClusterConfig& config, bool has_asked_during_faults,
-                          Duration extra_delay) {
-  return extra_delay + (has_asked_during_faults ? longest_retry_period(config) : 0s);
-}
+
+// "An older cluster version keeps its faults": its back-offs outlive their causes, and a server
+// that has left its view alone stays there after a raise.
+inline bool owes_quick_failover(Rules rules) { return rules.has(Feature::kEndingBackOffs); }
 
 // "A site can stay behind under load": with less, they get messages more slowly than others make
 // them.
@@ -233,8 +231,8 @@ inline bool joining_server_may_be_absent(const ClusterConfig& config, bool site_
   return config.epoch_recovery && !site_has_faulty_server;
 }
 
-// A lost voter, a slow holder and a server that misses an installation are named in the first
-// configuration.
+// A lost voter, a slow holder, a server that misses an installation, and the victims of a second
+// failure or a lasting broken link are named in the first configuration.
 inline bool knows_roles(bool draws_changes) { return !draws_changes; }
 
 // A follower of the message log may stall for 25 s, and an abandoned one lapses after about 20 s.

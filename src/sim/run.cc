@@ -9,12 +9,15 @@
 
 #include "common/check.h"
 #include "sim/budget.h"
+#include "sim/checks/failover_bound.h"
 #include "sim/checks/liveness.h"
 #include "sim/checks/pace_bound.h"
 #include "sim/exemptions.h"
+#include "sim/faults/bad_days.h"
 #include "sim/faults/initial_damage.h"
 #include "sim/faults/lost_site.h"
 #include "sim/faults/missed_installation.h"
+#include "sim/faults/restored_cluster.h"
 #include "sim/swarm.h"
 #include "sim/workloads/bulk_writers.h"
 
@@ -32,6 +35,13 @@ std::string text(const Latency& latency) {
 std::size_t largest_update(const DrawnRun& drawn) {
   return std::max<std::size_t>(drawn.world.workload.payload_bytes,
                                drawn.bulk_pause ? BulkWriters::kUpdateBytes : 0);
+}
+
+bool is_lightly_loaded(const DrawnRun& drawn) {
+  constexpr Duration kLightPause = 60ms;
+  constexpr std::size_t kSmallValueBytes = 2 << 10;
+  return largest_update(drawn) <= kSmallValueBytes && !drawn.burst &&
+         drawn.world.bad_client_bytes == 0 && drawn.world.workload.think >= kLightPause;
 }
 
 // Users overwrite their own keys, so only the history and the bulk writers make a state large.
@@ -87,13 +97,28 @@ void demand_recovery_in_last_epoch(World& world, const std::vector<ServerId>& wi
   (void)world.settle(bound);
 }
 
-// What a seed may demand of a cluster that is healed. No phase begins after a violation.
+// No phase begins after a violation.
+bool may_begin(World& world, const char* phase) {
+  if (!world.checker().violations().empty()) return false;
+  world.begin_phase(phase);
+  return true;
+}
+
+void demand_good_days(World& world, const DrawnRun& drawn, Duration bound) {
+  if (drawn.broken_link && may_begin(world, "broken link")) {
+    demand_detour(world, *drawn.broken_link, bound);
+  }
+  if (drawn.second_failure && may_begin(world, "second failure")) {
+    demand_second_failover(world, *drawn.second_failure, bound);
+  }
+  if (exemptions::owes_quick_failover(Rules(drawn.world.rules)) && may_begin(world, "votes")) {
+    demand_all_votes(world);
+  }
+}
+
+// What a seed may demand of a cluster that is healed.
 void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration settle) {
-  const auto begins = [&world](const char* phase) {
-    if (!world.checker().violations().empty()) return false;
-    world.begin_phase(phase);
-    return true;
-  };
+  const auto begins = [&world](const char* phase) { return may_begin(world, phase); };
   world.heal();
   if (drawn.loses_share && begins("lost key share")) {
     lose_share_within_bounds(world, *drawn.loses_share, bound);
@@ -111,12 +136,14 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
   if (drawn.initial_damage && begins("damaged initial state")) {
     demand_repair_after_change(world, *drawn.initial_damage, bound);
   }
+  if (drawn.revival && begins("restored cluster")) demand_revival(world, *drawn.revival, bound);
   if (drawn.misses_changes && begins("missed changes")) {
     demand_catching_up(world, *drawn.misses_changes, bound);
   }
   if (!drawn.wiped_in_last_epoch.empty() && begins("wiped in the last epoch")) {
     demand_recovery_in_last_epoch(world, drawn.wiped_in_last_epoch, bound);
   }
+  demand_good_days(world, drawn, bound);
   if (drawn.pace && begins("pace")) demand_pace(world, *drawn.pace);
   if (drawn.first_site_loss && begins("rebuilt first site")) {
     demand_rebuilt_first_site(world, *drawn.first_site_loss, bound);
@@ -151,18 +178,12 @@ std::string standing(ServerId id, Machine& machine) {
   const std::string name = "server " + to_string(id);
   if (!machine.running()) return name + " is down";
   const wire::StatusReply status = machine.server().status();
-  std::string line = fmt::format(
-      "{} {} view {} of its site (leader {}), local sequence {} committed, {} stable; {} executed, "
-      "{} events wait",
-      name, status.local_changing() ? "changes to" : "is in", status.local_view(),
-      status.local_leader(), status.local_committed(), status.local_stable(), status.sequence(),
-      status.queued_events());
-  if (status.epoch() > 0) line += fmt::format("; epoch {}", status.epoch());
-  if (status.transfer().sequence() > 0) {
-    line += fmt::format("; fetches the state of {}", status.transfer().sequence());
-  }
+  std::string line =
+      fmt::format("{} {}; local sequence {} committed, {} stable; {} executed, {} events wait",
+                  name, roles_in(status), status.local_committed(), status.local_stable(),
+                  status.sequence(), status.queued_events());
   if (machine.is_rotten()) line += "; its stored records are damaged";
-  return status.silent().empty() ? line : line + "; " + status.silent();
+  return line;
 }
 
 Report report_of(const World& world) {
@@ -213,6 +234,7 @@ FaultPlan plan_of(const ClusterConfig& config, const RunOptions& options) {
   if (drawn.family) return make_dense_fault_plan(config, *drawn.family, options.duration, random);
   FaultPlan plan =
       make_fault_plan(config, options.faults, options.duration + drawn.extra_time, random);
+  if (drawn.handovers) plan_handovers(plan, *drawn.handovers);
   for (const Episode& episode : drawn.episodes) plan.episodes.push_back(episode);
   for (const Episode& outage : drawn.outages) add_outage(outage, plan);
   std::ranges::stable_sort(plan.episodes, {}, &Episode::from);
@@ -230,6 +252,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   if (!made) return made.error();
   World& world = **made;
   world.checker().effects().bound_volume();
+  world.set_light_load(is_lightly_loaded(drawn));
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corruption().corrupt_at_random(drawn.first_site_lies);
   world.faults().schedule(plan);
@@ -308,6 +331,9 @@ void print(const Report& report, std::ostream& out) {
   if (lost.rotted > 0) {
     out << fmt::format("records damaged {} times, {} steps abandoned for it\n", lost.rotted,
                        report.reloads);
+  }
+  if (!report.passed() && !report.phases.empty()) {
+    for (const std::string& line : report.phases.back().notes) out << "  " << line << '\n';
   }
   for (const std::string& line : report.standings) out << line << '\n';
   for (const std::string& violation : report.violations) out << "VIOLATION " << violation << '\n';

@@ -8,6 +8,7 @@
 #include "server/verify/chain_offer.h"
 #include "sim/drawn_limits.h"
 #include "sim/exemptions.h"
+#include "sim/faults/bad_days.h"
 #include "sim/faults/fault_family.h"
 #include "sim/workloads/bulk_writers.h"
 
@@ -16,7 +17,6 @@ namespace {
 
 constexpr std::size_t kMostChangeBytes = 16 << 10;     // of a simulated operator's step
 constexpr std::size_t kRoomForRestoreStep = 12 << 10;  // Admission wants twice its size.
-
 constexpr std::int64_t kLargeStateOdds = 10;
 constexpr Duration kShortestLongOutage = 8s;  // The longest lasts eight times as long.
 
@@ -77,16 +77,12 @@ class MechanismDraw {
     draw_outages();
     draw_damage();
     draw_pace();
+    draw_bad_days(run_, options_);
   }
 
  private:
-  // True in one run out of so many. Further numbers for this mechanism come from `random_`.
   bool chosen(const std::string& mechanism, std::uint64_t one_in) {
-    random_ = Random(options_.world.seed ^ read_u64(crypto::sha256(mechanism).view(), 0));
-    const bool is_forced = std::ranges::count(options_.forced_draws, mechanism) > 0;
-    if (random_.below(one_in) != 0 && !is_forced) return false;
-    run_.mechanisms.push_back(mechanism);
-    return true;
+    return is_chosen(run_, options_, mechanism, one_in, random_);
   }
 
   // Small runs never draw large amounts of data, and bulk runs do so three times as often.
@@ -258,6 +254,8 @@ class MechanismDraw {
     };
     if (run_.config.sites.size() == 1 || std::ranges::any_of(run_.episodes, is_site_loss)) return;
     run_.config.epoch_recovery = chosen("recovery by epochs", 2);
+    const bool can_revive = run_.config.epoch_recovery && begins_with(Feature::kAttestedCopies);
+    if (can_revive && chosen("all machines are restored", 4)) run_.revival = random_;
     if (!run_.config.epoch_recovery || !begins_with(Feature::kEpochRecovery) || loses_site() ||
         run_.config.site_faults == 0 || !options_.faults.storms || !options_.faults.lost_disks) {
       return;
@@ -582,6 +580,15 @@ class MechanismDraw {
 };
 
 }  // namespace
+
+bool is_chosen(DrawnRun& run, const RunOptions& options, const std::string& mechanism,
+               std::uint64_t one_in, Random& random) {
+  random = Random(options.world.seed ^ read_u64(crypto::sha256(mechanism).view(), 0));
+  const bool is_forced = std::ranges::count(options.forced_draws, mechanism) > 0;
+  if (random.below(one_in) != 0 && !is_forced) return false;
+  run.mechanisms.push_back(mechanism);
+  return true;
+}
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options) {
   if (!options.vary_load) return {config, options.world, {}, {}};

@@ -34,8 +34,16 @@ struct DrawnRun {
   std::optional<Duration> burst = {};       // Those writers fill the window once, at this time.
   std::optional<ServerId> misses_installation = {};  // once the cluster has come to rest
   std::vector<ServerId> wiped_in_last_epoch = {};    // likewise
+  std::optional<Random> revival = {};                // likewise (restored_cluster.h)
   std::optional<FaultKinds> family = {};             // A dense run has only these faults.
+  std::optional<Random> handovers = {};              // faults/bad_days.h describes these three.
+  std::optional<Random> second_failure = {};
+  std::optional<Random> broken_link = {};
 };
+
+// Chooses a mechanism in one run out of so many. `random` becomes that mechanism's own generator.
+bool is_chosen(DrawnRun& run, const RunOptions& options, const std::string& mechanism,
+               std::uint64_t one_in, Random& random);
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options);
 

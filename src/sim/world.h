@@ -29,6 +29,7 @@ struct Phase {
   Duration begun{0};
   std::uint64_t events_before = 0;
   bool has_missed_premise = false;
+  std::vector<std::string> notes = {};  // They help to explain a violation.
 };
 
 class World {
@@ -50,7 +51,12 @@ class World {
     phases_.push_back({std::move(name), now(), events_.executed()});
   }
   void miss_premise() { phases_.back().has_missed_premise = true; }
+  void note(std::string text) { phases_.back().notes.push_back(std::move(text)); }
   const std::vector<Phase>& phases() const { return phases_; }  // The last is the current one.
+
+  // Under light load, the users' waits must meet the bound of checks/failover_bound.h.
+  void set_light_load(bool is_light) { has_light_load_ = is_light; }
+  bool has_light_load() const { return has_light_load_; }
 
   void start_clients() { client_pool_.start(); }
   void stop_clients();  // It also stops the reconfigurer. Requests that are under way go on.
@@ -123,6 +129,7 @@ class World {
   EpochDriver epoch_driver_;
   std::unique_ptr<Reconfigurer> reconfigurer_;
   std::vector<Phase> phases_ = {Phase{.name = "faults"}};
+  bool has_light_load_ = false;
 };
 
 }  // namespace steward::sim

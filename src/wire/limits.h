@@ -30,6 +30,7 @@ inline constexpr std::size_t kMaxLeafPath = 16;  // hashes from a leaf to its ro
 inline constexpr std::size_t kMaxProposedBytes = 3 << 20;
 inline constexpr std::size_t kMaxChangeBytes = 512 << 10;     // a change of the configuration
 inline constexpr std::size_t kMaxGuestFrameBytes = 32 << 10;  // an EpochRequest
+inline constexpr std::size_t kMaxDetourBytes = 2 << 20;       // A larger message takes no detour.
 inline constexpr std::size_t kMaxSites = 32;
 inline constexpr std::size_t kMaxServersPerSite = 64;
 inline constexpr std::size_t kMaxProofs = 64;              // signatures in one certificate

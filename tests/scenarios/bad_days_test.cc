@@ -2,7 +2,9 @@
 // `steward init` makes, whose file says nothing about the links.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -70,8 +72,51 @@ class BadDay : public WorldCase, public testing::WithParamInterface<WideProtocol
     return 0;
   }
 
+  void block(SiteId from, SiteId to, bool on = true) {
+    Block link{{}, {}, on};
+    for (ServerIndex server = 0; server < 4; ++server) {
+      link.from.push_back({from, server});
+      link.to.push_back({to, server});
+    }
+    world_->inject(link);
+  }
+
+  void slow_disks(SiteId site, std::uint32_t times = 1000) {
+    for (ServerIndex server = 0; server < 4; ++server)
+      world_->inject(SlowDisk{{site, server}, times});
+  }
+
+  // The sites write in turns for so long.
+  Duration slowest_write_in(Duration time, Duration pause = 500ms) {
+    Duration slowest{0};
+    for (const Duration end = world_->now() + time; world_->now() < end; world_->run_for(pause)) {
+      for (SiteId site = 0; site < 3; ++site) slowest = std::max(slowest, time_of_write(site));
+    }
+    return slowest;
+  }
+
+  void keep_writing(SiteId site, Duration time) {
+    for (const Duration end = world_->now() + time; world_->now() < end; world_->run_for(500ms)) {
+      time_of_write(site);
+    }
+  }
+
+  void expect_detour_and_better_leader() {
+    EXPECT_LT(slowest_write_in(3s), 3500ms);
+    EXPECT_EQ(status({1, 0}).wide_view(), 0U);
+    EXPECT_LT(slowest_write_in(6s, 0s), 400ms);
+    EXPECT_LT(slowest_write_in(10s), 150ms);
+    EXPECT_EQ(status({1, 0}).wide_view(), 1U);
+  }
+
+  void expect_nobody_counted_as_slow() {
+    for (const auto& [id, machine] : world_->machines()) {
+      EXPECT_EQ(status(id).pace().replaced_size(), 0) << to_string(id);
+    }
+  }
+
   // It is a little more than the first failure of a leader site costs.
-  static Duration usual_failover() { return GetParam() == WideProtocol::kSteward ? 32s : 9s; }
+  static Duration usual_failover() { return 9s; }
 };
 
 INSTANTIATE_TEST_SUITE_P(Architectures, BadDay,
@@ -130,6 +175,124 @@ TEST_P(BadDay, AFollowerThatWasUnpluggedVotesAgain) {
   world_->inject(Crash{{0, 3}});
   EXPECT_LT(time_of_write(0), 3s);
   EXPECT_EQ(status({0, 2}).local_view(), 0U);
+}
+
+TEST_P(BadDay, TheLinkFromTheLeaderSiteIsBroken) {
+  block(0, 2);
+  expect_detour_and_better_leader();
+}
+
+TEST_P(BadDay, TheLinkToTheLeaderSiteIsBroken) {
+  block(2, 0);
+  expect_detour_and_better_leader();
+}
+
+TEST_P(BadDay, ALinkIsBrokenInBothDirections) {
+  block(0, 2);
+  block(2, 0);
+  expect_detour_and_better_leader();
+}
+
+TEST_P(BadDay, OneServerThatStillAnswersPreventsNoDetour) {
+  world_->inject(Block{{{0, 0}, {0, 1}, {0, 2}}, {{2, 0}, {2, 1}, {2, 2}, {2, 3}}, true});
+  slowest_write_in(4s);
+  EXPECT_LT(slowest_write_in(3s), 700ms);
+}
+
+TEST_P(BadDay, ASiteThatWasSlowKeepsTheLeadThatItIsGiven) {
+  slow_disks(1);
+  keep_writing(0, 15s);
+  world_->run_for(30s);
+  slow_disks(1, 1);
+  world_->run_for(30s);
+  world_->inject(MoveLead{1, std::nullopt});
+  slowest_write_in(5s);
+  EXPECT_EQ(status({2, 0}).wide_view(), 1U);
+}
+
+TEST_P(BadDay, TheLeadPassesASiteThatIsNoBetter) {
+  block(0, 1);
+  slowest_write_in(15s);
+  EXPECT_EQ(status({2, 0}).wide_view(), 2U);
+}
+
+TEST_P(BadDay, ALinkThatBreaksBrieflyMovesNoLead) {
+  for (int i = 0; i < 3; ++i) {
+    block(0, 2);
+    slowest_write_in(2s);
+    block(0, 2, false);
+    slowest_write_in(5s);
+  }
+  EXPECT_EQ(status({1, 0}).wide_view(), 0U);
+}
+
+TEST_P(BadDay, ASiteThatIsDownMovesNoLeadAndGetsNoDetour) {
+  inject_in<Crash>(2);
+  keep_writing(1, 15s);
+  EXPECT_EQ(status({0, 0}).wide_view(), 0U);
+  EXPECT_EQ(status({0, 0}).pace().detoured_sites_size(), 0);
+}
+
+TEST_P(BadDay, TheLeadLeavesASiteWithSlowDisks) {
+  slow_disks(0);
+  slowest_write_in(30s);
+  EXPECT_EQ(status({1, 0}).wide_view(), 1U);
+  EXPECT_LT(time_of_write(1), 150ms);
+  EXPECT_LT(time_of_write(2), 150ms);
+}
+
+TEST_P(BadDay, TheLeadStaysIfEveryQuorumIsSlow) {
+  slow_disks(0);
+  slow_disks(1);
+  keep_writing(0, 40s);
+  EXPECT_EQ(status({0, 0}).wide_view(), 0U);
+}
+
+TEST_P(BadDay, AnOperatorMovesTheLeadWithAndWithoutLoad) {
+  world_->inject(MoveLead{2, std::nullopt});
+  world_->inject(MoveLead{1, 3});
+  world_->run_for(3s);
+  EXPECT_EQ(status({1, 0}).wide_view(), 2U);
+  EXPECT_EQ(status({1, 0}).local_view(), 3U);
+  slowest_write_in(4s);
+  world_->inject(MoveLead{1, 2});
+  EXPECT_LT(slowest_write_in(1s, 0s), 400ms);
+  world_->inject(MoveLead{0, std::nullopt});
+  EXPECT_LT(slowest_write_in(2s, 0s), 700ms);
+  EXPECT_EQ(status({1, 0}).wide_view(), 3U);
+  EXPECT_EQ(status({1, 0}).local_view(), 6U);
+  expect_nobody_counted_as_slow();
+}
+
+TEST_P(BadDay, MovesInAnIdleClusterDoNotSlowTheNextFailover) {
+  for (const SiteId site : {2U, 1U, 0U}) {
+    world_->inject(MoveLead{site, std::nullopt});
+    world_->run_for(10s);
+  }
+  ASSERT_EQ(status({1, 0}).wide_view(), 6U);
+  inject_in<Crash>(0);
+  EXPECT_LT(time_of_write(1), usual_failover());
+}
+
+TEST_P(BadDay, ARollingRestartMeetsNoTimeout) {
+  for (const auto& [id, machine] : world_->machines()) {
+    world_->inject(Terminate{id});
+    // The clients of the server's own site would wait for it, because no connection closes here.
+    for (const Duration end = world_->now() + 700ms; world_->now() < end;) {
+      EXPECT_LT(time_of_write((id.site + 1) % 3), 300ms) << to_string(id);
+    }
+    ASSERT_FALSE(machine->running()) << to_string(id);
+    world_->inject(Restart{id});
+    world_->run_for(1s);
+  }
+  EXPECT_EQ(status({0, 0}).wide_view(), 0U);
+  expect_nobody_counted_as_slow();
+}
+
+TEST_P(BadDay, ALeaderSiteThatIsStoppedResigns) {
+  inject_in<Terminate>(0);
+  world_->run_for(500ms);
+  EXPECT_LT(time_of_write(2), 300ms);
 }
 
 }  // namespace

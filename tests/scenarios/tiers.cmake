@@ -3,6 +3,8 @@
 # that takes more than about 4 s to `soak`. Of a slow scenario with several compositions, CI runs the
 # cheapest. Each subject keeps its cheapest scenario in CI, however long that takes.
 set(ci_scenarios
+  Architectures/LateReturn.ARenewalYields*
+  Architectures/LateReturn.ASiteThatCouldAsk*
   AheadAlone.WhatItCommittedIsNotReplacedByAClaimOfAnotherKind
   AheadAlone.WhatItCommittedIsNotReplacedByAClaimWithoutProofs
   Amnesia.ABackupFromBeforeAReadmissionIsOldToo
@@ -16,6 +18,10 @@ set(ci_scenarios
   Amnesia.CrashesWhileItLearnsDoNotMakeItForgetThatItForgot
   Amnesia/DrawnLosses.TakeEffectInEveryWay/Paxos
   Architectures/BadDay.AHealedCut*
+  Architectures/BadDay.ALink*
+  Architectures/BadDay.AnOperator*
+  Architectures/BadDay.ARolling*
+  Architectures/BadDay.The*
   Architectures/BadDay.EarlierFailovers*
   BadCarriers.ThatStopAreReplacedWithinTheBound
   BoundedEffects.ALeaderThatPadsOrRepeatsIsReplaced
@@ -148,12 +154,13 @@ set(ci_scenarios
   TrustedSite.StallsWithinTwoIntervalsWithoutEnoughExecutorsAndResumes
   Users/Failover.TakesTheTimeOutAndLittleMore/0
   WideViews/EachComposition.AFollowerThatIsCutOffChangesNothing/PaxosOverSingle
-  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverSingle
+  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStaysOnlyIfThatMayLie/PaxosOverSingle
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPbft
   WideViews/LyingSite.ThatProposesNothingIsReplaced/PbftOverSingle
   WideViews/LyingSite.ThatStarvesAnotherIsReplaced/PbftOverSingle)
 
 set(soak_scenarios
+  Architectures/LateReturn.ASiteIsReadmitted*
   Architectures/BadDay.ASiteThatReturns*
   Accountability.SitesAgreeOnTheGraph
   Accountability.TheGraphSurvivesRestartTransferAndALiar
@@ -384,9 +391,9 @@ set(soak_scenarios
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PaxosOverPbft
   WideViews/EachComposition.ALeaderSiteThatIsCutOffIsReplacedAndFollowsOnItsReturn/PbftOverSingle
-  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPaxos
-  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PaxosOverPbft
-  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStays/PbftOverSingle
+  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStaysOnlyIfThatMayLie/PaxosOverPaxos
+  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStaysOnlyIfThatMayLie/PaxosOverPbft
+  WideViews/EachComposition.ALeaderSiteThatIsSilentToOneSiteStaysOnlyIfThatMayLie/PbftOverSingle
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PaxosOverPaxos
   WideViews/EachComposition.ALeaderSiteThatStopsIsReplaced/PbftOverSingle
   WideViews/EachComposition.NoneIsReplacedWithoutNeed/PaxosOverPaxos

@@ -224,8 +224,8 @@ TEST_P(EachComposition, ALoneClientIsServedByTheNextLeaderSite) {
   finish();
 }
 
-// It hears the leader site no more, which hears it: others go on, and it learns from them.
-TEST_P(EachComposition, ALeaderSiteThatIsSilentToOneSiteStays) {
+// A Byzantine site could feign the broken link. Otherwise the lead goes to a site that reaches all.
+TEST_P(EachComposition, ALeaderSiteThatIsSilentToOneSiteStaysOnlyIfThatMayLie) {
   make(GetParam().config);
   world_->run_for(2s);
   world_->inject(Block{servers_of(0), servers_of(1), true});
@@ -234,7 +234,7 @@ TEST_P(EachComposition, ALeaderSiteThatIsSilentToOneSiteStays) {
   world_->run_for(20s);
   EXPECT_GE(answered(1), before + 5) << where_they_are();
   for (SiteId site = 0; site < config().sites.size(); ++site) {
-    EXPECT_EQ(status(site).wide_view(), 0U) << where_they_are();
+    EXPECT_EQ(status(site).wide_view(), config().quorums().byzantine ? 0U : 2U) << where_they_are();
   }
   world_->inject(Block{servers_of(0), servers_of(1), false});
   finish();

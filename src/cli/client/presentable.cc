@@ -37,6 +37,10 @@ bool is_possible_role(const ClusterConfig& config, ServerId id, wire::Role role,
 // values, because they could otherwise make one claim look like several.
 void sift_pace(const ClusterConfig& config, ServerId id, wire::PaceStatus& pace) {
   if (pace.beat_us() > kMostSaidMicroseconds) pace.clear_beat_us();
+  std::set<SiteId> detoured;
+  sift(*pace.mutable_detoured_sites(), [&](SiteId site) {
+    return is_possible_role(config, id, wire::ROLE_LINK, site) && detoured.insert(site).second;
+  });
   std::set<std::pair<wire::Role, SiteId>> debtors;
   sift(*pace.mutable_debts(), [&](wire::RoleDebt& one) {
     if (one.role() == wire::ROLE_LEADER) one.set_site(id.site);

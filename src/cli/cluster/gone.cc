@@ -7,6 +7,7 @@
 #include "cli/client/operator_client.h"
 #include "cli/client/witnesses.h"
 #include "cli/commands.h"
+#include "cli/status/readmission_status.h"
 #include "process/cluster_keys.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -80,9 +81,14 @@ class GoneCommand {
   }
 
   bool is_running(const Statuses& statuses) const {
-    if (!is_site_) return statuses.contains({flags_.site, flags_.server});
-    const auto servers = std::ranges::count_if(
-        statuses, [this](const auto& entry) { return entry.first.site == flags_.site; });
+    if (!is_site_) {
+      const auto status = statuses.find({flags_.site, flags_.server});
+      return status != statuses.end() && !cannot_answer_peers(status->second);
+    }
+    // A site that awaits its readmission does not answer the servers that wait after their start.
+    const auto servers = std::ranges::count_if(statuses, [this](const auto& entry) {
+      return entry.first.site == flags_.site && !entry.second.quarantine().needs_readmission();
+    });
     return servers >= config_.sites[flags_.site].quorums().quorum();
   }
 

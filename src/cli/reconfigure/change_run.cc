@@ -97,6 +97,7 @@ void ChangeRun::leave_out(SiteId site) {
 Status ChangeRun::survey() {
   const epochs::Epoch& now = chain().current();
   statuses_ = ask_for_statuses();
+  silent_.clear();
   std::set<Bytes> answering;
   std::set<Bytes> raised;
   std::string unreachable;

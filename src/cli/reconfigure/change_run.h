@@ -38,6 +38,8 @@ class ChangeRun {
   void leave_out(SiteId site);
   // Asks the members of the newest epoch again.
   Statuses ask_for_statuses();
+  // Renews statuses() and silent(). It fails unless a quorum answers.
+  Status survey();
   // The cluster version at the last ordered step, and the oldest one before the first step.
   Rules rules() const { return Rules(rules_); }
 
@@ -68,7 +70,6 @@ class ChangeRun {
  private:
   explicit ChangeRun(process::OwnClient own) : own_(std::move(own)), poll_(*own_.signer) {}
 
-  Status survey();
   Result<Bytes> submit(const Bytes& step);
   Result<wire::ChangeResult> execute(const wire::ChangeStep& step);
   Result<wire::ChangePage> order(const wire::ChangeStep& step);

@@ -133,15 +133,20 @@ void warn_about_site(const EditFlags& flags, const ChangeRun& run) {
 }
 
 // The edit looks the server up again, because the command may learn of a newer epoch meanwhile.
+Result<epochs::Member> chosen_member(const epochs::Chain& chain, const EditFlags& flags) {
+  auto member = member_in(chain, flags);
+  if (!member) return member;
+  const auto warning = process::warning_about_number(chain, {flags.site, flags.server}, *member);
+  if (warning) process::remark("warning: {}\n", *warning);
+  return member;
+}
+
 int change_server(const EditFlags& flags, ServerEdit edit) {
   const ChangeRun* cluster = nullptr;
   const auto prepare = [&](const ChangeRun& run) -> Status {
     cluster = &run;
-    const auto member = member_in(run.chain(), flags);
+    const auto member = chosen_member(run.chain(), flags);
     if (!member) return member.error();
-    const auto warning =
-        process::warning_about_number(run.chain(), {flags.site, flags.server}, *member);
-    if (warning) process::remark("warning: {}\n", *warning);
     return {};
   };
   const auto apply = [&](epochs::Draft& draft, NewKeys& keys) -> Status {

@@ -33,6 +33,8 @@ struct EditFlags {
 Result<SiteId> site_in(const ClusterConfig& config, const std::string& text);
 // Warns if --site is a number that has meant another site.
 void warn_about_site(const EditFlags& flags, const ChangeRun& run);
+// Finds the server that the flags name, and warns if its number has meant another server.
+Result<epochs::Member> chosen_member(const epochs::Chain& chain, const EditFlags& flags);
 
 using ServerEdit = Status (*)(const EditFlags& flags, ServerId server, epochs::Draft& draft,
                               NewKeys& keys);

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 
@@ -40,25 +41,108 @@ bool is_overdue(const wire::StatusReply& status, bool does_site_work) {
   return learns && silent >= kLongestLearning;
 }
 
+// A site with renewed shares may need a new key (protocol/epochs/kept_key.h).
+const char* hint_at_new_keys(const Statuses& voters) {
+  const bool has_renewed = std::ranges::any_of(voters, [](const auto& entry) {
+    return entry.second.share_epoch() > 0 || entry.second.own_share_epoch() > 0;
+  });
+  return has_renewed ? " with --out DIRECTORY for any new keys" : "";
+}
+
 // An empty server knows only the first version of its cluster, so the others have to tell.
 std::string how_to_readmit(const ClusterConfig& config, const Statuses& voters, SiteId site,
-                           bool does_site_work, Readmissions& found) {
+                           const Reach& reach, Readmissions& found) {
+  if (found.is_stopped) return "no other sites can readmit it";
   const Rules rules(static_cast<std::uint32_t>(reached(config, voters, &wire::StatusReply::rules)));
-  if (!does_site_work && config.site_faults == 0) {
+  if (!reach.able_sites().contains(site) && config.site_faults == 0) {
     return "no other sites can readmit it, so see \"Replace the cluster\" in docs/recovery.md";
   }
   if (!rules.has(Feature::kReconfiguration)) {
     return "this cluster version cannot readmit it, so see docs/changing.md";
   }
+  if (reach.able_sites().empty()) {
+    return "a readmission needs a working quorum of sites, so bring the others back first, or see "
+           "\"Replace the cluster\" in docs/recovery.md";
+  }
   found.sites.insert(site);
-  return fmt::format("run `steward cluster readmit --site {}`", config.sites[site].name);
+  return fmt::format("run `steward cluster readmit --site {}`{}", config.sites[site].name,
+                     hint_at_new_keys(voters));
+}
+
+bool has_lost_quorum(const ClusterConfig& config, const Statuses& voters, SiteId site) {
+  const auto lost = std::ranges::count_if(voters, [site](const auto& entry) {
+    return entry.first.site == site && has_lost_promises(entry.second);
+  });
+  const Quorums quorums = config.sites[site].quorums();
+  return lost + quorums.quorum() > quorums.peers;
+}
+
+bool have_too_many_sites_lost_state(const ClusterConfig& config, const Statuses& voters) {
+  std::uint32_t others = 0;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (!has_lost_quorum(config, voters, site)) ++others;
+  }
+  return others < config.quorums().quorum();
+}
+
+std::string how_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
+  const std::uint32_t needed = epoch.keys->operators_needed;
+  return fmt::format(
+      "If the originals of all restored disks are stopped, and did nothing after the "
+      "copies were made, {}run `steward cluster revive --copies-are-complete`{}",
+      needed > 1 ? fmt::format("{} operators must each ", needed) : "", hint_at_new_keys(voters));
+}
+
+std::string describe_stop(const epochs::Epoch& epoch, const Statuses& voters) {
+  const auto copies = copies_to_revive(epoch, voters);
+  const std::string revival =
+      copies ? how_to_revive(epoch, voters) + ". If the copies are older"
+             : fmt::format("It cannot be revived, because {}. If that stays so",
+                           copies.error().message);
+  return fmt::format(
+      "the cluster has stopped, because too many sites may have lost state. {}, take a snapshot of "
+      "a site whose disks have run in this epoch, or else use an earlier backup, and restore it "
+      "into a cluster with new keys: see \"Replace the cluster\" in docs/recovery.md",
+      revival);
 }
 
 }  // namespace
 
+bool cannot_answer_peers(const wire::StatusReply& status) {
+  return status.quarantine().needs_readmission() && !status.quarantine().has_run();
+}
+
+Result<std::set<ServerId>> copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
+  if (!Rules(epoch.keys->rules).has(Feature::kAttestedCopies)) {
+    return bad_input(fmt::format("its epoch began below cluster version {}",
+                                 Rules::first_with(Feature::kAttestedCopies).number()));
+  }
+  std::set<ServerId> copies;
+  std::vector<std::uint32_t> answering(epoch.config.sites.size());
+  std::vector<std::uint32_t> usable(answering);
+  for (const auto& [id, status] : voters) {
+    ++answering[id.site];
+    if (status.epoch() != epoch.number) continue;
+    if (status.quarantine().has_run()) copies.insert(id);
+    if (copies.contains(id) || !(status.has_quarantine() || has_lost_promises(status)))
+      ++usable[id.site];
+  }
+  std::uint32_t sites = 0;
+  for (SiteId site = 0; site < answering.size(); ++site) {
+    const SiteConfig& one = epoch.config.sites[site];
+    if (answering[site] < one.quorums().quorum()) {
+      return Error{ErrorCode::kUnavailable, "too few servers of site " + one.name + " answer"};
+    }
+    if (usable[site] >= one.quorums().quorum()) ++sites;
+  }
+  if (!copies.empty() && sites >= epoch.config.quorums().quorum()) return copies;
+  return bad_input("too few servers wait on disk copies from the present epoch");
+}
+
 Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
                                const Reach& reach) {
   Readmissions found;
+  found.is_stopped = have_too_many_sites_lost_state(epoch.config, voters);
   for (SiteId site = 0; site < epoch.config.sites.size(); ++site) {
     const bool works = reach.able_sites().contains(site);
     std::set<ServerId> lost;
@@ -67,19 +151,24 @@ Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voter
       if (id.site == site && has_lost_promises(status)) lost.insert(id);
       if (id.site == site && is_overdue(status, works)) overdue.insert(id);
     }
-    const Quorums quorums = epoch.config.sites[site].quorums();
     const std::string& name = epoch.config.sites[site].name;
-    if (lost.size() + quorums.quorum() > quorums.peers) {
+    if (has_lost_quorum(epoch.config, voters, site)) {
       found.problems.push_back(fmt::format(
           "site {} cannot regain its vote by itself, because {} may have lost state: {}", name,
-          list_machines(epoch, lost), how_to_readmit(epoch.config, voters, site, works, found)));
-    } else if (!overdue.empty()) {
+          list_machines(epoch, lost), how_to_readmit(epoch.config, voters, site, reach, found)));
+    } else if (!overdue.empty() && !found.is_stopped) {
       found.problems.push_back(
           fmt::format("site {}: the recovery of {} is overdue; start what is down, and if that "
                       "does not help, {}",
                       name, list_machines(epoch, overdue),
-                      how_to_readmit(epoch.config, voters, site, works, found)));
+                      how_to_readmit(epoch.config, voters, site, reach, found)));
     }
+  }
+  if (found.is_stopped) {
+    found.problems.push_back(describe_stop(epoch, voters));
+  } else if (reach.able_sites().empty() && copies_to_revive(epoch, voters)) {
+    found.problems.push_back("some servers still wait on copies of their disks. " +
+                             how_to_revive(epoch, voters));
   }
   return found;
 }

@@ -15,11 +15,19 @@ namespace steward::cli {
 struct Readmissions {
   std::set<SiteId> sites;             // for which `steward cluster readmit` is the remedy
   std::vector<std::string> problems;  // Each line ends with its remedy.
+  bool is_stopped = false;  // So many sites have lost state that the others are no quorum.
 };
 
 // `voters` are the statuses without those of executors.
 Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
                                const Reach& reach);
+
+// Whether peers that wait after their start wait for this server in vain. A copy that can be
+// attested may still answer them.
+bool cannot_answer_peers(const wire::StatusReply& status);
+
+// Returns the servers that `steward cluster revive` would free, or why that would not help.
+Result<std::set<ServerId>> copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters);
 
 // Returns the cause and the remedy if servers of the site have entered this epoch in quarantine,
 // and too few of their peers run to free them. The answers of other sites may still do so.

@@ -59,6 +59,53 @@ TEST(ReadmissionStatus, AServerThatAWorkingSiteNeverConfirmsNeedsIt) {
   EXPECT_TRUE(cluster.says(kReadmitB)) << "a new epoch lets it complete the quorum";
 }
 
+TEST(ReadmissionStatus, NoReadmissionIsOfferedThatNobodyCouldOrder) {
+  ConnectedSites cluster;
+  std::erase_if(cluster.statuses, [](const auto& entry) { return entry.first.site == 2; });
+  for (ServerIndex i = 0; i < 4; ++i) put_in_quarantine(cluster.statuses[{1, i}]);
+  EXPECT_TRUE(cluster.says("bring the others back first"));
+  EXPECT_FALSE(cluster.says("run `"));
+}
+
+TEST(ReadmissionStatus, ARevivalNeedsAllSitesAndTheCopiesOfAQuorum) {
+  ConnectedSites cluster;
+  for (auto& [id, status] : cluster.statuses) put_in_quarantine(status);
+  for (SiteId site = 0; site < 2; ++site) {
+    EXPECT_FALSE(cluster.says("run `"));
+    for (ServerIndex i = 0; i < 3; ++i)
+      cluster.statuses[{site, i}].mutable_quarantine()->set_run(1);
+  }
+  EXPECT_TRUE(cluster.says("run `steward cluster revive --copies-are-complete`"));
+  EXPECT_TRUE(cluster.health().to_readmit.empty());
+
+  std::erase_if(cluster.statuses, [](const auto& entry) { return entry.first.site == 2; });
+  for (auto& [id, status] : cluster.statuses) status.mutable_wait()->add_sites(2);
+  EXPECT_TRUE(cluster.says("too few servers of site c answer"));
+  EXPECT_TRUE(cluster.says("a cluster with new keys"));
+  EXPECT_FALSE(cluster.says("run `"));
+}
+
+TEST(ReadmissionStatus, ARevivalThatReachedOnlySomeSitesIsOfferedAgain) {
+  ConnectedSites cluster;
+  for (auto& [id, status] : cluster.statuses) status.set_silent("waits");
+  for (ServerIndex i = 0; i < 4; ++i) {
+    wire::StatusReply& status = cluster.statuses[{2, i}];
+    put_in_quarantine(status);
+    EXPECT_TRUE(cannot_answer_peers(status));
+    status.mutable_quarantine()->set_run(1);
+    EXPECT_FALSE(cannot_answer_peers(status));
+  }
+  EXPECT_TRUE(cluster.says("run `steward cluster revive"));
+}
+
+TEST(ReadmissionStatus, RenewedSharesMayNeedADirectoryForNewKeys) {
+  ConnectedSites cluster;
+  for (ServerIndex i = 0; i < 4; ++i) put_in_quarantine(cluster.statuses[{1, i}]);
+  EXPECT_FALSE(cluster.says("--out"));
+  for (ServerIndex i = 0; i < 4; ++i) cluster.statuses[{1, i}].set_own_share_epoch(1);
+  EXPECT_TRUE(cluster.says("readmit --site b` with --out DIRECTORY"));
+}
+
 TEST(ReadmissionStatus, AQuarantineOutlastsAChangeUnlessAQuorumOfPeersCanEndIt) {
   ConnectedSites cluster;
   const auto says = [&cluster](const char* part) {

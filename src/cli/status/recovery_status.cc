@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "cli/status/readmission_status.h"
 #include "cli/status/server_lists.h"
 
 namespace steward::cli {
@@ -32,7 +33,10 @@ std::vector<std::string> find_waiting(const epochs::Epoch& epoch, const Statuses
   for (const auto& [id, status] : statuses) {
     for (const SiteId site : status.wait().sites()) for_site[{id.site, site}].insert(id);
     for (const ServerIndex server : status.wait().servers()) {
-      if (!statuses.contains({id.site, server})) for_server[{id.site, server}].insert(id);
+      const auto peer = statuses.find({id.site, server});
+      if (peer == statuses.end() || cannot_answer_peers(peer->second)) {
+        for_server[{id.site, server}].insert(id);
+      }
     }
   }
   std::vector<std::string> problems;
@@ -48,9 +52,11 @@ std::vector<std::string> find_waiting(const epochs::Epoch& epoch, const Statuses
     // A site that tolerates Byzantine servers needs a quorum, and no statement replaces that.
     if (epoch.config.sites[id.site].quorums().byzantine) continue;
     problems.push_back(fmt::format(
-        "server {} is awaited by {}: start it; if it has never run or is lost for good, run "
-        "`steward gone --server {}`",
-        epoch.member(id).label(), list_witnesses(epoch, servers), epoch.member(id).name()));
+        "server {} is awaited by {}: {} lost for good, run `steward gone --server {}`",
+        epoch.member(id).label(), list_witnesses(epoch, servers),
+        statuses.contains(id) ? "it cannot answer in quarantine; if its original disk is"
+                              : "start it; if it has never run or is",
+        epoch.member(id).name()));
   }
   return problems;
 }

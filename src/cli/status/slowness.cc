@@ -1,6 +1,7 @@
 #include "cli/status/slowness.h"
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -120,6 +121,48 @@ std::vector<std::string> describe_slowness(const epochs::Epoch& epoch, const Sta
   }
   add_debt_lines(epoch.config, statuses, lines);
   return lines;
+}
+
+std::set<std::pair<SiteId, SiteId>> confirmed_detours(const ClusterConfig& config,
+                                                      const Statuses& statuses) {
+  std::map<std::pair<SiteId, SiteId>, std::uint32_t> claims;
+  std::set<std::pair<SiteId, SiteId>> detours;
+  for (const auto& [id, status] : statuses) {
+    const std::uint32_t needed = config.sites[id.site].quorums().one_correct();
+    for (const SiteId to : status.pace().detoured_sites()) {
+      if (++claims[{id.site, to}] == needed) detours.emplace(id.site, to);
+    }
+  }
+  return detours;
+}
+
+std::set<SiteId> unfit_sites(const ClusterConfig& config, const Statuses& statuses) {
+  std::map<SiteId, std::uint32_t> claims;
+  std::set<SiteId> sites;
+  for (const auto& [id, status] : statuses) {
+    if (!status.pace().is_site_unfit()) continue;
+    if (++claims[id.site] == config.sites[id.site].quorums().one_correct()) sites.insert(id.site);
+  }
+  return sites;
+}
+
+std::string describe_detours_and_fitness(const ClusterConfig& config, const Statuses& statuses) {
+  std::map<SiteId, std::vector<std::string>> targets;
+  for (const auto& [from, to] : confirmed_detours(config, statuses)) {
+    targets[from].push_back(config.sites[to].name);
+  }
+  std::string text;
+  for (const auto& [from, to] : targets) {
+    text +=
+        fmt::format("site {} sends to {} through another site; check the network between them\n",
+                    config.sites[from].name, fmt::join(to, ", "));
+  }
+  for (const SiteId site : unfit_sites(config, statuses)) {
+    text += fmt::format(
+        "site {} is too slow or too badly connected to lead; check its disks, load and links\n",
+        config.sites[site].name);
+  }
+  return text;
 }
 
 }  // namespace steward::cli

@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstddef>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/client/witnesses.h"
@@ -30,5 +32,13 @@ inline constexpr std::size_t kMostReplacementLines = 20;
 // Returns a line for each replacement, and for each holder that has used half of its budget. These
 // are no problems of the cluster, which deals with them itself.
 std::vector<std::string> describe_slowness(const epochs::Epoch& epoch, const Statuses& statuses);
+
+// The first site of each pair sends to the second through a third.
+std::set<std::pair<SiteId, SiteId>> confirmed_detours(const ClusterConfig& config,
+                                                      const Statuses& statuses);
+// These sites find themselves too slow or too badly connected to lead.
+std::set<SiteId> unfit_sites(const ClusterConfig& config, const Statuses& statuses);
+// Returns a line for each site that takes detours, and for each that is unfit.
+std::string describe_detours_and_fitness(const ClusterConfig& config, const Statuses& statuses);
 
 }  // namespace steward::cli

@@ -100,6 +100,21 @@ TEST_F(Slowness, ADebtIsShownFromHalfOfTheBudget) {
   EXPECT_EQ(lines(), Lines{"the link from a to c has been slow, and has used 50% of its budget"});
 }
 
+TEST_F(Slowness, DetoursAndUnfitSitesNeedACorrectWitness) {
+  const auto after_claim_of = [this](ServerId id) {
+    wire::PaceStatus& pace = *statuses_[id].mutable_pace();
+    pace.set_is_site_unfit(true);
+    for (const SiteId to : {2U, 2U, id.site, 4U}) pace.add_detoured_sites(to);
+    make_presentable(config_, id, statuses_[id]);
+    return describe_detours_and_fitness(config_, statuses_);
+  };
+  EXPECT_EQ(after_claim_of({0, 3}), "");
+  EXPECT_EQ(after_claim_of({1, 3}), "");
+  EXPECT_EQ(after_claim_of({0, 1}),
+            "site a sends to c through another site; check the network between them\n"
+            "site a is too slow or too badly connected to lead; check its disks, load and links\n");
+}
+
 TEST_F(Slowness, ImpossibleClaimsAreDropped) {
   const std::vector<ServerId> liar = {{0, 3}};
   count(liar, wire::ROLE_LEADER, {0, 4}, 1);

@@ -155,6 +155,8 @@ nlohmann::json to_json(const epochs::Epoch& epoch, SiteId reporter,
 nlohmann::json pace_of(const epochs::Epoch& epoch, const wire::StatusReply& status) {
   if (!status.has_pace()) return nullptr;
   nlohmann::json out = {{"beat_s", seconds(status.pace().beat_us())},
+                        {"detoured_sites", as_json(status.pace().detoured_sites())},
+                        {"site_unfit", status.pace().is_site_unfit()},
                         {"debts", nlohmann::json::array()},
                         {"replaced", nlohmann::json::array()}};
   for (const wire::RoleDebt& debt : status.pace().debts()) {
@@ -330,6 +332,11 @@ void print_json(const epochs::Epoch& epoch, const Statuses& statuses, const Fail
   for (const Replacement& one : confirmed_replacements(epoch.config, statuses)) {
     out["replaced_for_slowness"].push_back(to_json(epoch, one.reporter, one.holder));
   }
+  out["sites_unfit_to_lead"] = unfit_sites(epoch.config, statuses);
+  out["detours"] = nlohmann::json::array();
+  for (const auto& [from, to] : confirmed_detours(epoch.config, statuses)) {
+    out["detours"].push_back({{"site", from}, {"peer_site", to}});
+  }
   out["servers"] = nlohmann::json::array();
   for (const ServerId id : all_servers(epoch.config)) {
     const auto status = statuses.find(id);
@@ -446,6 +453,7 @@ void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Fai
   const std::vector<std::string> slowness = describe_slowness(epoch, statuses);
   for (const std::string& line : slowness) fmt::print("{}\n", line);
   if (!slowness.empty()) fmt::print("{}\n", wire::kRemedyForSlowness);
+  fmt::print("{}", describe_detours_and_fitness(epoch.config, statuses));
   const ChangeStatus change = confirmed_change(epoch, statuses).value_or(ChangeStatus());
   fmt::print("{}", describe_builds(epoch.config, statuses));
   fmt::print("The configuration is that of epoch {}.\n", epoch.number);

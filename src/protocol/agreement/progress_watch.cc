@@ -4,6 +4,7 @@
 #include <bit>
 #include <utility>
 
+#include "common/backoff.h"
 #include "common/probe.h"
 
 namespace steward::agreement {
@@ -30,7 +31,7 @@ Duration ProgressWatch::timeout(Waiting waiting) const {
   const std::uint32_t doublings =
       std::min((first ? doublings_ : doublings_ - 1) + vain_reports_, kMaxDoublings);
   const Duration longest = std::max(options_.view_change_timeout, options_.view_change_cap);
-  return std::min(options_.view_change_timeout * (std::int64_t{1} << doublings), longest);
+  return doubled(options_.view_change_timeout, doublings, longest);
 }
 
 std::uint32_t ProgressWatch::doublings_to_cap() const {

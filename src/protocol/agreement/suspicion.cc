@@ -1,9 +1,7 @@
 #include "protocol/agreement/suspicion.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
-#include <vector>
 
 #include "common/probe.h"
 #include "protocol/agreement/peer_codec.h"
@@ -14,6 +12,10 @@ namespace {
 // These bits share a byte of a saved core.
 constexpr unsigned kSavesSuspicion = 1;
 constexpr unsigned kSavesAgreement = 2;
+
+bool may_be_skipped_to(View view, const Options& options, const OrderedLog& log) {
+  return view < options.quorums.peers && log.committed() <= options.skips_leaders_until;
+}
 
 }  // namespace
 
@@ -92,8 +94,13 @@ Suspicion::Verdict Suspicion::on_progress_timer() {
 // A skip is no expiry, so it does not double the timeout of a host that judges speed.
 Suspicion::Verdict Suspicion::on_host_suspects(View view, bool skips) {
   if (!enabled() || !incarnations_.voting() || view != view_.number()) return Verdict::kNothing;
-  if (view_.installed()) return suspect_slow_leader();
   const bool is_awaited = waiting() == ProgressWatch::Waiting::kNewView;
+  // The peers may remember different leaders of the last epoch, so none skips one alone.
+  if (skips && leaves_jointly_ && may_be_skipped_to(view + 1, options_, log_)) {
+    const bool is_new = !suspects_until_ && (view_.installed() || is_awaited);
+    return is_new ? suspect(log_.committed()) : Verdict::kNothing;
+  }
+  if (view_.installed()) return suspect_slow_leader();
   return skips && is_awaited ? Verdict::kLeaveView : Verdict::kNothing;
 }
 
@@ -116,10 +123,11 @@ void Suspicion::forget_past_views() {
 // A slow leader may have made progress since the timeouts that caused the agreement.
 void Suspicion::on_view_left() {
   if (agreed_view() > 0) watch_.count_as_expired();
+  // A suspicion that outlasts progress does not show that the timeout is too short.
+  const bool has_other_reason = leaves_jointly_ && suspects_until_ > log_.committed();
   forget_past_views();
-  const bool may_be_skip =
-      view_.number() < options_.quorums.peers && log_.committed() <= options_.skips_leaders_until;
-  if (!may_be_skip) watch_.changing();
+  const bool may_be_skip = may_be_skipped_to(view_.number(), options_, log_);
+  if (!may_be_skip && !has_other_reason) watch_.changing();
 }
 
 void Suspicion::on_view_installed() {
@@ -149,8 +157,9 @@ Suspicion::Verdict Suspicion::review() {
 
 // Agreement is never withdrawn, so whatever lets one correct peer leave lets all others agree.
 Suspicion::Verdict Suspicion::review_agreement() {
-  const View wanted = supported_by(options_.quorums.complainants(), Support::kSuspects);
-  const View followed = supported_by(options_.quorums.one_correct(), Support::kHasLeft);
+  const Complaints said = complaints();
+  const View wanted = said.to_agree_on();
+  const View followed = said.backed_by_correct_peer(Complaints::kHasLeft);
   const bool agrees =
       leaves_jointly_ && wanted > std::max({view_.number(), agreed_view(), followed});
   if (agrees) {
@@ -170,36 +179,29 @@ View Suspicion::decided_view() const {
   if (believes && is_any_suspecting() && waiting() != ProgressWatch::Waiting::kProgress) {
     return view_.number() + 1;
   }
-  if (leaves_jointly_) {
-    return quorums.byzantine ? supported_by(quorums.quorum(), Support::kAgrees) : agreed_view();
-  }
+  if (leaves_jointly_) return quorums.byzantine ? complaints().to_leave_for() : agreed_view();
   // A server that has missed the raise cannot agree, and the others may need it for their quorum.
   if (!options_.asks_first) {
-    return agreed_.empty() ? 0 : supported_by(quorums.one_correct(), Support::kAgrees);
+    return agreed_.empty() ? 0 : complaints().backed_by_correct_peer(Complaints::kAgrees);
   }
-  const bool is_shared = suspects_until_ && view_.installed() &&
-                         supported_by(quorums.complainants(), Support::kSuspects) > view_.number();
+  const bool is_shared =
+      suspects_until_ && view_.installed() && complaints().to_agree_on() > view_.number();
   return is_shared ? view_.number() + 1 : 0;
 }
 
 View Suspicion::next_view() const { return std::max(view_.number() + 1, decided_view()); }
 
-View Suspicion::supported_by(std::uint32_t peers, Support least) const {
-  std::vector<View> views(options_.quorums.peers);
-  const auto add = [&views](PeerId peer, View view) {
-    views.at(peer) = std::max(views.at(peer), view);
-  };
-  for (const auto& [peer, held] : store_.view_changes()) add(peer, held->body.view());
-  if (least <= Support::kAgrees) {
-    for (const auto& [peer, view] : agreed_) add(peer, view);
+Complaints Suspicion::complaints() const {
+  Complaints said(options_.quorums);
+  for (const auto& [peer, held] : store_.view_changes()) {
+    said.add(peer, Complaints::kHasLeft, held->body.view());
   }
-  if (least == Support::kSuspects) {
-    // A Byzantine peer may name the highest number.
-    for (const auto& [peer, view] : suspecting_) add(peer, std::max(view, view + 1));
-    if (suspects_until_) add(options_.self, view_.number() + 1);
+  for (const auto& [peer, view] : agreed_) said.add(peer, Complaints::kAgrees, view);
+  for (const auto& [peer, view] : suspecting_) {
+    said.add(peer, Complaints::kComplains, std::max(view, view + 1));  // The sum may wrap around.
   }
-  std::ranges::sort(views, std::greater());
-  return views.at(peers - 1);
+  if (suspects_until_) said.add(options_.self, Complaints::kComplains, view_.number() + 1);
+  return said;
 }
 
 void Suspicion::rearm(Actions& actions) {

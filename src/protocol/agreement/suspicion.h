@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 
+#include "common/complaints.h"
 #include "protocol/agreement/core.h"
 #include "protocol/agreement/current_view.h"
 #include "protocol/agreement/ordered_log.h"
@@ -88,17 +89,13 @@ class Suspicion {
   // must occur again.
   static constexpr Sequence kSuspicionLasts = 1024;
 
-  // A peer supports a later view in one of these ways. Each includes those before it.
-  enum class Support : std::uint8_t { kSuspects, kAgrees, kHasLeft };
-
   Verdict suspect(Sequence until);
   Verdict suspect_slow_leader();
   Verdict review_agreement();
   // A server that only crashes is believed, because it may be alone in knowing of some work.
   bool believes_peers() const { return !options_.quorums.byzantine && !options_.asks_first; }
   bool is_any_suspecting() const;
-  // This returns the highest view that so many peers support in this way.
-  View supported_by(std::uint32_t peers, Support least) const;
+  Complaints complaints() const;
   View decided_view() const;
   void forget_past_views();
 

@@ -10,8 +10,15 @@ namespace steward::epochs {
 
 RenewedShares RenewedShares::in(const wire::StatusReply& status,
                                 const crypto::SitePublicKey& dealt) {
-  return {std::max(status.share_epoch(), status.own_share_epoch()) > dealt.epoch(),
-          status.renewed_epoch() > 0};
+  // Such a renewal may finish between the operator's question and its proposal.
+  const bool is_finishing =
+      status.refresh_phase() == "dealing" || status.refresh_phase() == "checking";
+  const bool differ = std::max(status.share_epoch(), status.own_share_epoch()) > dealt.epoch();
+  if (!Rules(status.rules()).has(Feature::kChangeEndsRenewal))
+    return {differ, status.renewed_epoch() > 0};
+  // A server in quarantine may have forgotten a renewal of this epoch, which a peer has missed.
+  return {differ,
+          status.renewed_epoch() > 0 || is_finishing || (differ && status.has_quarantine())};
 }
 
 std::optional<std::string> why_key_must_change(const Epoch& now, SiteId site,

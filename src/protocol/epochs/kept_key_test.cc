@@ -50,6 +50,30 @@ TEST_F(KeptKey, AnAbsentSiteMayHaveRenewedItsShares) {
   EXPECT_FALSE(must_change(1, WideProtocol::kSteward, 2, {}));
 }
 
+TEST_F(KeptKey, TheDealsOfAnUnfinishedRenewalCount) {
+  wire::StatusReply status;
+  const crypto::SitePublicKey& dealt = *now_.keys->sites[1].site;
+  status.set_rules(9);
+  status.set_refresh_phase("offering");
+  EXPECT_FALSE(RenewedShares::in(status, dealt).have_deals);
+  status.set_refresh_phase("checking");
+  EXPECT_TRUE(RenewedShares::in(status, dealt).have_deals);
+  status.set_rules(8);
+  EXPECT_FALSE(RenewedShares::in(status, dealt).have_deals);
+}
+
+TEST_F(KeptKey, ARenewedShareInQuarantineMayComeFromForgottenDeals) {
+  wire::StatusReply status;
+  const crypto::SitePublicKey& dealt = *now_.keys->sites[1].site;
+  status.set_rules(9);
+  status.mutable_quarantine();
+  EXPECT_FALSE(RenewedShares::in(status, dealt).have_deals);
+  status.set_own_share_epoch(dealt.epoch() + 1);
+  EXPECT_TRUE(RenewedShares::in(status, dealt).have_deals);
+  status.clear_quarantine();
+  EXPECT_FALSE(RenewedShares::in(status, dealt).have_deals);
+}
+
 TEST_F(KeptKey, AnAbsentServerMattersOnlyIfItsSiteHoldsDeals) {
   EXPECT_TRUE(must_change(1, WideProtocol::kPaxos, 1, {true, true}));
   EXPECT_FALSE(must_change(1, WideProtocol::kPaxos, 1, {true, false}));

@@ -168,7 +168,18 @@ Refusal KeyRenewal::on_phase_timer() {
   return nullptr;
 }
 
+// The attempt could otherwise create deals that the change must not discard (epochs/kept_key.h).
+bool KeyRenewal::yield_to_change() {
+  if (phase_ == Phase::kIdle || !rules_.has(Feature::kChangeEndsRenewal)) return false;
+  probe<"key renewal yields to a change">();
+  ++abandoned_;
+  become_idle();
+  has_yielded_ = true;
+  return true;
+}
+
 void KeyRenewal::begin(Phase phase) {
+  has_yielded_ = false;
   phase_ = phase;
   waits_ = 0;
   timer_change_ = true;
@@ -232,6 +243,7 @@ bool KeyRenewal::load(const std::map<PageKey, Bytes>& pages, PageKey base) {
   completed_ = page.completed();
   abandoned_ = page.abandoned();
   if (phase_ == Phase::kChecking) update_next_key();
+  has_yielded_ = false;
   timer_change_ = false;  // The logical machine keeps its timers in its own page.
   return true;
 }

@@ -67,6 +67,10 @@ class KeyRenewal {
   Refusal on_message(ServerIndex from, const wire::RefreshMessage& message);
   Refusal on_interval();
   Refusal on_phase_timer();
+  // A change of the configuration is pending. It returns true if that has ended an attempt.
+  bool yield_to_change();
+  // Tells whether the last attempt has ended in that way. This is not replicated state.
+  bool has_yielded() const { return has_yielded_; }
   // These return why the event would not fit the state, or null.
   Refusal refuse_order(std::uint64_t share_epoch) const;
   Refusal refuse(ServerIndex from, const wire::RefreshMessage& message) const;
@@ -119,6 +123,7 @@ class KeyRenewal {
   Phase phase_ = Phase::kIdle;
   std::uint32_t waits_ = 0;  // The phase timer has expired this often without progress.
   bool timer_change_ = false;
+  bool has_yielded_ = false;
   std::uint64_t completed_ = 0;
   std::uint64_t abandoned_ = 0;
 };

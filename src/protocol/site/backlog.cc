@@ -74,6 +74,14 @@ void keep_if_newest(const wire::StableCheckpoint& shown, SiteId from, wire::Back
   page.set_newest_from(from);
 }
 
+// An answer has its batches before its checkpoint, so this one had none.
+void note_refusal(const agreement::Message& message, wire::BacklogPage& page) {
+  if (message.from == page.asked() && page.asked_for() == page.next() &&
+      message.body.stable_checkpoint().sequence() >= page.next()) {
+    page.add_lacking(message.from);
+  }
+}
+
 bool is_vote_for(const Body& vote, const wire::Committed& batch) {
   const auto subject = subject_of(vote);
   return subject && subject->view() == batch.view() && subject->digest() == batch.digest();
@@ -132,6 +140,7 @@ void Backlog::on_message(const agreement::Message& message, bool has_state) {
     return ask(page_.view());
   }
   const Sequence checkpoint = checkpoint_of(body);
+  if (!lacks_next(message.from)) note_refusal(message, page_);
   if (checkpoint > replayed() && checkpoint % config_.ordering.wide_checkpoint_interval == 0) {
     if (config_.wide == WideProtocol::kPbft) store(message, checkpoint);
     return keep_if_newest(body.stable_checkpoint(), message.from, page_);
@@ -257,8 +266,19 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer(std::optional<View> co
     page_.set_patience(std::min(2 * page_.patience(), kLongestBacklogPatience));
     return newer;
   }
-  if (page_.stalls() % page_.patience() == 0) ask_next_site(core_view.value_or(page_.view()));
+  const bool is_refused = lacks_next(page_.asked()) && newer.certificate.sequence() >= page_.next();
+  if (is_refused && std::cmp_equal(page_.lacking_size() + 1, config_.sites.size())) {
+    probe<"all other sites have discarded a batch that a backlog lacks">();
+    return newer;
+  }
+  if (is_refused || page_.stalls() % page_.patience() == 0) {
+    ask_next_site(core_view.value_or(page_.view()));
+  }
   return std::nullopt;
+}
+
+bool Backlog::lacks_next(SiteId site) const {
+  return page_.asked_for() == page_.next() && std::ranges::count(page_.lacking(), site) > 0;
 }
 
 // Returns how far the votes of so many sites are ahead of the backlog.
@@ -298,7 +318,8 @@ bool Backlog::has_gap() const {
 void Backlog::ask_next_site(View view) {
   const auto sites = static_cast<SiteId>(config_.sites.size());
   if (is_passed_by()) page_.set_least_lag(lag_behind(config_.quorums().one_correct()));
-  const bool spares_leader = page_.stalls() < page_.patience() * (sites - 2);
+  const bool spares_leader =
+      !lacks_next(page_.asked()) && page_.stalls() < page_.patience() * (sites - 2);
   do {
     page_.set_asked((page_.asked() + 1) % sites);
   } while (page_.asked() == self_ || (spares_leader && page_.asked() == page_.view() % sites));
@@ -309,6 +330,8 @@ void Backlog::ask_next_site(View view) {
 // it names is not stable here, but it keeps the others from showing older ones.
 void Backlog::ask(View view) {
   has_asked_ = true;
+  if (page_.asked_for() != page_.next()) page_.clear_lacking();
+  if (application_.rules().has(Feature::kDiscardedBatches)) page_.set_asked_for(page_.next());
   page_.set_lacks_leader(true);
   Body body;
   wire::Status& status = *body.mutable_status();

@@ -100,6 +100,7 @@ class Backlog {
   void note_progress(bool is_replayed, bool is_answer);
   bool is_passed_by() const;
   bool has_gap() const;
+  bool lacks_next(SiteId site) const;
   bool may_end(View view) const;
   void ask_next_site(View view);
   void ask(View view);

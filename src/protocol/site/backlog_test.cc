@@ -422,6 +422,15 @@ TEST_P(PaxosBacklog, TurnsToALaterCheckpointAtAGapAndKeepsTheBatchesAfterIt) {
   expect_to_execute_up_to(later + kInterval);
 }
 
+TEST_P(PbftBacklog, TurnsToALaterCheckpointAsSoonAsAllOthersLackTheBatch) {
+  for (int refusals = 0; refusals < 3; ++refusals, tick()) {
+    ASSERT_EQ(wanted(), kWanted);
+    const SiteId asked = take_questions().at(0).first;
+    for (int copy = 0; copy < 3; ++copy) show_checkpoint(asked, kWanted + kInterval);
+  }
+  EXPECT_EQ(wanted(), kWanted + kInterval);
+}
+
 TEST_P(PaxosBacklog, KeepsItsStateWhileTheOthersAreIdle) {
   order(kFirst, kWanted + kInterval);
   show_checkpoint(0, kWanted + kInterval);

@@ -84,6 +84,10 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
     ask_all_sites_again(out);
   }
   wide_.propose_pending(out);
+  if (application_.is_changing() && renewal_.yield_to_change()) {
+    out.renews = true;
+    follow_renewal(nullptr, out);
+  }
   incarnation_.finish_batch(out);
   wide_.finish_batch(out);
   sign_outputs(local, out);

@@ -76,8 +76,11 @@ TEST(SlowLeaderSite, AVoteMakesTheSiteSuspectItAndAQuorumMakesItLeave) {
   EXPECT_FALSE(site.machine.wide_agreement().slowness_vote().has_value());
 }
 
-TEST(SlowLeaderSite, TheLeaderSiteItselfHasNoVote) {
-  EXPECT_FALSE(PacedSite(0).machine.wide_agreement().slowness_vote().has_value());
+TEST(SlowLeaderSite, TheLeaderSiteItselfHasAVoteOnlySinceVersion9) {
+  PacedSite site(0, WideProtocol::kPbft);
+  EXPECT_TRUE(site.machine.wide_agreement().slowness_vote().has_value());
+  site.application.set_rules(8);
+  EXPECT_FALSE(site.machine.wide_agreement().slowness_vote().has_value());
 }
 
 TEST(SlowLeaderSite, ASmallLateUpdateOfAThirdSiteIsRelayedToItOnce) {
@@ -90,10 +93,11 @@ TEST(SlowLeaderSite, ASmallLateUpdateOfAThirdSiteIsRelayedToItOnce) {
   EXPECT_EQ(site.updates_to(2) + site.updates_to(3), 0);
 }
 
-TEST(SlowLeaderSite, NeitherVersion7NorWidePaxosVotesOrRelays) {
+TEST(SlowLeaderSite, NeitherVersion7NorWidePaxosOfVersion8VotesOrRelays) {
   PacedSite old(1);
   old.application.set_rules(7);
   PacedSite paxos(1, WideProtocol::kPaxos);
+  paxos.application.set_rules(8);
   for (PacedSite* site : {&old, &paxos}) {
     EXPECT_FALSE(site->execute({testing::event_of_timeout(kSlownessVote, 1)}).signing.has_value());
     EXPECT_FALSE(site->machine.wide().suspects);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/backoff.h"
 #include "common/check.h"
 #include "common/probe.h"
 #include "protocol/site/counters.h"
@@ -125,8 +126,8 @@ void SiteLinks::monitor(SiteId site, blink::Link& link, LmOutputs& out) {
   link.monitor();
   // The timeout doubles after each full cycle through the virtual links, up to 32-fold.
   const std::uint64_t links = blink::virtual_links(config_.sites[self_], config_.sites[site]);
-  const std::uint64_t cycles = std::min<std::uint64_t>(link.failures() / links, 5);
-  Duration timeout = config_.timeouts.link * (1LL << cycles);
+  Duration timeout =
+      doubled(config_.timeouts.link, link.failures() / links, 32 * config_.timeouts.link);
   if (rules_.has(Feature::kEndingBackOffs)) {
     timeout = std::min(timeout, longest_useful_timeout(link, config_.timeouts.link));
   }

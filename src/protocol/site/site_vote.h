@@ -26,7 +26,8 @@ enum class SiteVote : std::uint64_t {
   // Enough executors have given this trusted node the same digest of a checkpoint. Only a site with
   // executors has this vote, and its generation is the checkpoint's global sequence number.
   kDigest = 11ULL << 32,
-  // The server finds the leader site too slow. WideAgreement::slowness_vote() says when the vote is
+  // The server finds the leader site too slow, or wants another. WideAgreement::slowness_vote()
+  // says when the vote is
   // open, and with which generation.
   kSlowLeaderSite = 12ULL << 32,
 };

@@ -292,10 +292,9 @@ void WideAgreement::on_site_update(SiteId from, const Bytes& signed_update) {
 std::optional<std::uint64_t> WideAgreement::slowness_vote() const {
   constexpr Sequence kBatchesPerGeneration = 256;
   const agreement::Progress wide = progress();
-  if (!judges_leader_site(config_, application_.rules()) || is_held() || wide.changing ||
-      wide.leader == self_ || wide.suspects) {
-    return std::nullopt;
-  }
+  const bool is_open = application_.rules().has(Feature::kMovableLead) ||
+                       (judges_leader_site(config_, application_.rules()) && wide.leader != self_);
+  if (!is_open || is_held() || wide.changing || wide.suspects) return std::nullopt;
   return (wide.view << 32U) + wide.committed / kBatchesPerGeneration + 1;
 }
 

@@ -94,8 +94,13 @@ void Context::give(ServerId to, Sequence n, proto::ServerMessage body,
   std::size_t& bytes = given[to];
   if (bytes >= kGivenBytes) return reject(counters::kExcessBytesAsked);
   const bool outside = to.site != options.self.site;
-  if (outside && !given_outside.take(to, n, batch->digest))
-    return reject(counters::kBatchAlreadyGiven);
+  const bool is_given = !outside || given_outside.take(to, n, batch->digest);
+  if (outside && given_outside.take_check(to)) {
+    proto::ServerMessage check;
+    check.mutable_hearing_check();
+    send({to}, std::move(check));
+  }
+  if (!is_given) return reject(counters::kBatchAlreadyGiven);
   bytes += batch->encoded.size();
   send({to}, std::move(body), batch);
 }

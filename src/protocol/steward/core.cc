@@ -57,11 +57,13 @@ class StewardCore : public Core {
   void on(const TimerFired& event);
   void on(const WorkExpected& event) { context_.work_expected = event.expected; }
   void on(const Progressed& event) {
+    context_.given_outside.check_hearing(event.checks_hearing);
     const bool executed = std::exchange(context_.updates, event.updates) != event.updates;
     if (executed || event.served) time_outs_.on_progress();
   }
   void on(const SuspectRepresentative&) { local_view_change_.suspect(); }
   void on(const TermOver& term) { local_view_change_.end_term(term.is_over); }
+  void on(const SiteTermOver& term) { global_leader_election_.end_term(term.is_over); }
   void on(const CheckpointTaken& event) {
     reconciliation_.on_checkpoint_taken(event.sequence, event.digest);
   }
@@ -209,6 +211,8 @@ void StewardCore::receive(const std::shared_ptr<const Message>& message) {
     assign_global_order_.carry_accepts_in(*message);
     return reconciliation_.on_ordered(*message);
   }
+  if (body.has_hearing_check())
+    return reconciliation_.on_hearing_check(message->from, body.hearing_check());
   if (body.has_fetch_payload())
     return reconciliation_.on_fetch(message->from, body.fetch_payload());
   if (body.has_payload()) return reconciliation_.on_payload(*message);
@@ -307,8 +311,11 @@ void StewardCore::on(const TimerFired& event) {
 void StewardCore::tick() {
   // After an idle interval nothing is on its way any more.
   reconciliation_.tick(unfinished(), tick_fast_ ? kInFlightTicks * backoff_.delay().periods() : 0);
-  since_retransmit_ +=
-      tick_fast_ ? context_.options.status_interval : context_.options.idle_status_interval;
+  const Duration fast = context_.options.status_interval;
+  const Duration passed = tick_fast_ ? fast : context_.options.idle_status_interval;
+  context_.given_outside.tick(context_.history.horizon(),
+                              static_cast<std::uint32_t>(std::max(passed, fast) / fast));
+  since_retransmit_ += passed;
   if (since_retransmit_ < context_.options.retransmit) return;
   since_retransmit_ = Duration(0);
   // What has been on its way for less than that is not late.

@@ -82,12 +82,17 @@ struct Progressed {
   std::uint64_t updates = 0;
   // An update that the host waited for has been ordered, and could not be executed.
   bool served = false;
+  bool checks_hearing = false;  // The cluster version has Feature::kHearingChecks.
 };
 // The representative passes over somebody while it serves others: as if its time were up, and for
 // as long as it represents the site.
 struct SuspectRepresentative {};
 // Whether the term of the present representative is over. Unlike a suspicion, it can be withdrawn.
 struct TermOver {
+  bool is_over = false;
+};
+// The same for the present leader site, whether or not it makes progress.
+struct SiteTermOver {
   bool is_over = false;
 };
 // The host's state at this sequence has this digest and is durable.
@@ -112,8 +117,8 @@ struct Recalled {
 };
 
 using Event = std::variant<Received, Heard, Propose, TimerFired, WorkExpected, Progressed,
-                           SuspectRepresentative, TermOver, CheckpointTaken, SnapshotInstalled,
-                           SnapshotGone, Recalled>;
+                           SuspectRepresentative, TermOver, SiteTermOver, CheckpointTaken,
+                           SnapshotInstalled, SnapshotGone, Recalled>;
 
 // To servers of the own site or another one; `to` may hold the sender itself.
 struct Send {

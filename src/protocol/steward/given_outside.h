@@ -1,7 +1,8 @@
-// Which batches servers of other sites were given, each by this server: one batch once, and the
-// same again only after a pause, in case it was lost on its way. The pause doubles each time that
-// it was of use, and is short again after a long time without that. So nobody can have the links
-// between sites filled with what was ordered long ago. Pure; not thread-safe.
+// GivenOutside remembers which batches this server has given to servers of other sites. It repeats
+// a batch only after a pause, which doubles with each repeat and is short again after a long time
+// without one. Nobody can therefore fill the links with old batches. After a repeat, the next one
+// waits until the asker has shown that it hears this server, so an outage does not lengthen the
+// pause. The class is not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +23,24 @@ class GivenOutside {
   // May it be given now? Then it counts as given.
   bool take(ServerId to, Sequence n, const crypto::Digest& digest);
   // `horizon`: nothing up to there is given any more.
-  void tick(Sequence horizon);
+  void tick(Sequence horizon, std::uint32_t ticks = 1);
+
+  // This says whether the cluster version has Feature::kHearingChecks.
+  void check_hearing(bool does) { checks_hearing_ = does; }
+  // It returns true if that server is to be sent a HearingCheck, at most once between two ticks.
+  bool take_check(ServerId to);
+  void on_heard_by(ServerId server) { given_[server].may_be_deaf = false; }
 
  private:
   struct Given {
     std::set<std::pair<Sequence, crypto::Digest>> batches;
     std::uint32_t since = 0;  // ticks
     std::uint32_t pause = kFirstPause;
+    bool may_be_deaf = false;
+    bool is_checked = false;  // since the last tick
   };
   std::map<ServerId, Given> given_;
+  bool checks_hearing_ = false;
 };
 
 }  // namespace steward::hierarchy

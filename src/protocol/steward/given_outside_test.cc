@@ -27,6 +27,23 @@ TEST(GivenOutside, TheSameOnlyAfterPausesThatGrow) {
   EXPECT_TRUE(given.take({1, 0}, 7, kDigest)) << "it has not asked again for long";
 }
 
+TEST(GivenOutside, ThePauseGrowsOnlyForAServerThatHears) {
+  GivenOutside given;
+  given.check_hearing(true);
+  const auto copies_in = [&given](int ticks, bool hears) {
+    int copies = 0;
+    for (; ticks > 0; --ticks, given.tick(0)) {
+      if (given.take_check({1, 0}) && hears) given.on_heard_by({1, 0});
+      EXPECT_FALSE(given.take_check({1, 0}));
+      copies += given.take({1, 0}, 7, kDigest) ? 1 : 0;
+    }
+    return copies;
+  };
+  EXPECT_EQ(copies_in(1000, false), 2);
+  EXPECT_EQ(copies_in(1, true), 1);
+  EXPECT_EQ(copies_in(1000, true), 4);
+}
+
 TEST(GivenOutside, WhatIsForgottenTakesNoRoom) {
   GivenOutside given;
   EXPECT_TRUE(given.take({1, 0}, 7, kDigest));

@@ -1,12 +1,15 @@
 #include "protocol/steward/global_leader_election.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace steward::hierarchy {
 namespace {
 
 using Said = std::pair<View, std::uint64_t>;  // the view, and how much was executed
+
+constexpr std::uint64_t kAnyExecuted = std::numeric_limits<std::uint64_t>::max();
 
 Said said_in(const SiteWordPtr& word) {
   if (!word) return {};
@@ -34,7 +37,9 @@ View installed_by(const std::vector<SiteWordPtr>& words, std::uint32_t majority)
     View& most = waiting[executed][word->site];
     most = std::max(most, view);
   }
-  for (const auto& [executed, sites] : waiting) {
+  const std::map<SiteId, View> in_any_case = waiting[kAnyExecuted];
+  for (auto& [executed, sites] : waiting) {
+    for (const auto& [site, view] : in_any_case) sites[site] = std::max(sites[site], view);
     std::vector<View> views;
     for (const auto& [site, view] : sites) views.push_back(view);
     std::sort(views.rbegin(), views.rend());
@@ -46,14 +51,21 @@ View installed_by(const std::vector<SiteWordPtr>& words, std::uint32_t majority)
 // A view that an earlier program waited for, as it told its disk, is waited for until it comes.
 void GlobalLeaderElection::follow(bool time_is_up) {
   const Views& views = context_.views;
-  const View wanted = views.now.global + (time_is_up && views.global_installed ? 1 : 0);
-  if (std::exchange(context_.wanted.global, wanted) < wanted && time_is_up) sign();
+  time_is_up_ = time_is_up;
+  const bool is_over = time_is_up || after_term_ > views.now.global;
+  const View wanted = views.now.global + (is_over && views.global_installed ? 1 : 0);
+  if (std::exchange(context_.wanted.global, wanted) < wanted && is_over) sign();
+}
+
+// After a timeout, all correct servers sign the same request, whatever they think of the term.
+std::uint64_t GlobalLeaderElection::executed() const {
+  return after_term_ > context_.views.now.global && !time_is_up_ ? kAnyExecuted : context_.updates;
 }
 
 void GlobalLeaderElection::sign() {
   proto::SiteMessage message;
   message.mutable_global_view_change()->set_global_view(context_.wanted.global);
-  message.mutable_global_view_change()->set_executed(context_.updates);
+  message.mutable_global_view_change()->set_executed(executed());
   context_.sign(0, std::move(message), nullptr, true);
 }
 
@@ -89,8 +101,9 @@ void GlobalLeaderElection::retransmit() {
   const Views& views = context_.views;
   if (views.global_installed && context_.wanted.global == views.now.global) return;
   const auto own = newest_.find(context_.options.self.site);
-  const bool said = own != newest_.end() &&
-                    said_in(own->second) == Said(context_.wanted.global, context_.updates);
+  const auto [view, count] = own == newest_.end() ? Said() : said_in(own->second);
+  const bool said =
+      view == context_.wanted.global && (count == executed() || count == kAnyExecuted);
   said ? context_.send_to_counterparts(own->second) : sign();
 }
 

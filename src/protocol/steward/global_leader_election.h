@@ -29,6 +29,9 @@ class GlobalLeaderElection {
 
   // After each step: is the time of the leader site up?
   void follow(bool time_is_up);
+  // While the term is over, this server asks for the next view with a request that counts together
+  // with any number of executed updates, because the leader site may still be ordering.
+  void end_term(bool is_over) { after_term_ = is_over ? context_.views.now.global + 1 : 0; }
 
   void on_view_change(ServerId from, const SiteWordPtr& word);
   // What installed a view elsewhere.
@@ -36,11 +39,14 @@ class GlobalLeaderElection {
   void retransmit();
 
  private:
+  std::uint64_t executed() const;
   void sign();
   void adopt(const std::vector<SiteWordPtr>& words);
 
   Context& context_;
   std::map<SiteId, SiteWordPtr> newest_;
+  View after_term_ = 0;
+  bool time_is_up_ = false;
 };
 
 // The highest global view that these words install; 0 where they install none. A word of a site

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "protocol/steward/assign_global_order.h"
 
 namespace steward::hierarchy {
@@ -80,7 +81,6 @@ void Reconciliation::tick(bool unfinished, std::uint32_t in_flight) {
   asked_.clear();
   answered_.clear();
   context_.given.clear();
-  context_.given_outside.tick(context_.history.horizon());
   for (auto& [sequence, left] : gone_) --left;
   std::erase_if(gone_, [](const auto& entry) { return entry.second == 0; });
   advance();
@@ -122,6 +122,16 @@ void Reconciliation::on_standing(ServerId from, const proto::Standing& standing)
   if (answered_[from]++ >= kAnswers) return context_.reject(counters::kExcessStanding);
   give_views(from, standing);
   give_ordered(from, standing);
+}
+
+// It answers at any cluster version, because the asker may have executed a raise before it has.
+void Reconciliation::on_hearing_check(ServerId from, const proto::HearingCheck& check) {
+  if (check.is_answer()) return context_.given_outside.on_heard_by(from);
+  if (answered_[from]++ >= kAnswers) return context_.reject(counters::kExcessStanding);
+  probe<"server shows that it hears a counterpart">();
+  proto::ServerMessage answer;
+  answer.mutable_hearing_check()->set_is_answer(true);
+  context_.send({from}, std::move(answer));
 }
 
 // All that a server behind takes in at a time: with less it would not catch up while others order.

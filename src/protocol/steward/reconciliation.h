@@ -35,6 +35,7 @@ class Reconciliation {
   bool load(const agreement::Record& record);
 
   void on_standing(ServerId from, const proto::Standing& standing);
+  void on_hearing_check(ServerId from, const proto::HearingCheck& check);
   void on_ordered(const Message& message);
   void on_recalled(const Recalled& recalled);
   void on_fetch(ServerId from, const proto::FetchPayload& fetch);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/backoff.h"
+
 namespace steward::hierarchy {
 namespace {
 
@@ -17,9 +19,7 @@ Duration TimeOuts::t1() const {
   const Options& options = context_.options;
   const View now = context_.views.now.global;
   const View rounds = (now - std::min(now, progressed_in_)) / context_.site_count();
-  Duration t1 = options.t1;
-  for (View round = 0; round < rounds && t1 < options.t1_cap; ++round) t1 *= 2;
-  return std::min(t1, options.t1_cap);
+  return doubled(options.t1, rounds, options.t1_cap);
 }
 
 Duration TimeOuts::t2() const { return (most_faults(context_.options) + 2) * t1() + t1() / 4; }
@@ -41,7 +41,8 @@ void TimeOuts::follow(bool installing) {
   const bool new_global = std::exchange(view_.global, views.now.global) != views.now.global;
   const bool new_local = std::exchange(view_.local, views.now.local) != views.now.local;
   const bool progressed = std::exchange(progressed_, false);
-  if (progressed) progressed_in_ = views.now.global;
+  // An operator can move the lead of an idle cluster, which is no failure.
+  if (progressed || (!waits && views.global_installed)) progressed_in_ = views.now.global;
   // What had to be asked for is no merit of the representative.
   const bool served = context_.leads() || context_.brought >= context_.history.aru();
   // Nor is the moment without work that follows it.

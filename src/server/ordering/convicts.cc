@@ -15,17 +15,7 @@ void Convicts::follow(Rules rules) {
   if (epoch_.hears_convicted) probe<"server is told to hear a convict">();
   told_ = box_.ignored();
   // The Steward protocol has no links, and installs a local view without its representative.
-  if (epoch_.cluster.wide != WideProtocol::kSteward) tell_all();
-}
-
-void Convicts::tell_all() {
-  std::vector<ServerId> all;
-  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
-    for (ServerIndex server = 0; server < epoch_.servers_of(site); ++server) {
-      if (ServerId{site, server} != epoch_.self) all.push_back({site, server});
-    }
-  }
-  tell(std::move(all));
+  if (epoch_.cluster.wide != WideProtocol::kSteward) tell(epoch_.other_servers());
 }
 
 void Convicts::tell(std::vector<ServerId> to) {

@@ -40,7 +40,6 @@ class Convicts {
  private:
   std::uint32_t others_that_ignore(ServerId server) const;
   void tell(std::vector<ServerId> to);
-  void tell_all();
 
   const EpochConfig& epoch_;
   EvidenceKeeper& evidence_;

@@ -10,7 +10,7 @@ using enum metrics::Unit;
 // clang-format off
 inline constexpr metrics::Counter kStaleStatement{{
     "ordering_stale_statement", kMessages, "statement: not for this run of this server",
-    "An operator's statement that a peer is gone was for another incarnation or server."}};
+    "An operator's statement about a peer or a copy was for another incarnation or server."}};
 inline constexpr metrics::Counter kOtherComposition{{
     "ordering_other_composition", kMessages, "a message of another composition",
     "A message belongs to a protocol that this cluster does not run."}};
@@ -77,6 +77,12 @@ inline constexpr metrics::Counter kBatchInFlight{{
 inline constexpr metrics::Counter kCopyInFlight{{
     "ordering_copy_in_flight", kMessages, "bulk: under way already",
     "A large message was not repeated, because the first copy may be in flight."}};
+inline constexpr metrics::Counter kDetour{{
+    "ordering_detour", kEvents, "detour: taken",
+    "This server sent a copy of a message through a third site."}};
+inline constexpr metrics::Counter kDetourFull{{
+    "ordering_detour_full", kMessages, "detour: full",
+    "A message took no detour, because the detours had used their share of a link."}};
 inline constexpr metrics::Counter kUnknownTimer{{
     "ordering_unknown_timer", kMessages, "timer proof: no such timer",
     "A server voted for the expiry of a timer that does not exist."}};

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "common/time.h"
 #include "crypto/key_directory.h"
@@ -25,6 +26,15 @@ struct EpochConfig {
   const crypto::SitePublicKeyPtr& site_key() const { return keys->sites[self.site].site; }
   ServerIndex servers_of(SiteId site) const {
     return static_cast<ServerIndex>(cluster.sites[site].servers.size());
+  }
+  std::vector<ServerId> other_servers() const {
+    std::vector<ServerId> all;
+    for (SiteId site = 0; site < cluster.sites.size(); ++site) {
+      for (ServerIndex server = 0; server < servers_of(site); ++server) {
+        if (ServerId{site, server} != self) all.push_back({site, server});
+      }
+    }
+    return all;
   }
 };
 

@@ -74,6 +74,9 @@ class Ordering {
   // While it leads, this server holds back the updates of `clients`. While it follows, it
   // allows for a leader that holds back those of `liable`.
   virtual void throttle(std::set<Bytes> clients, std::set<Bytes> liable) = 0;
+  // The server is about to stop. If this returns true, a later step says when it has handed over.
+  virtual bool hand_over() { return false; }
+  virtual void move_lead(const wire::LeadRequest& /*request*/) {}
   // The store is marked for this cluster version, so other sites may have raised it.
   virtual void expect_rules(Rules rules) = 0;
 

@@ -8,6 +8,7 @@ Binding binding(wire::Kind kind) {
     case wire::KIND_VIEW_CHANGE:
     case wire::KIND_INTRODUCTION:
     case wire::KIND_HIERARCHY:
+    case wire::KIND_DETOUR:        // It binds if the message inside does.
     case wire::KIND_SITE_WORD:     // that of the own site, which may rest on the own share
     case wire::KIND_TRUSTED_SITE:  // An executor's report says that its checkpoints are durable.
       return Binding::kByContent;
@@ -28,6 +29,7 @@ Binding binding(wire::Kind kind) {
     case wire::KIND_PROPOSALS:
     case wire::KIND_RENEWAL_EVENT:
     case wire::KIND_PACE:
+    case wire::KIND_DETOURED:
       return Binding::kNever;
     default:
       return Binding::kAlways;  // nobody has decided
@@ -96,6 +98,7 @@ bool binds(const wire::hierarchy::ServerMessage& body) {
     case Message::kPassedOn:
     case Message::kOrdered:
     case Message::kFetchPayload:
+    case Message::kHearingCheck:
     case Message::kPayload:
     case Message::kSignTogether:
     case Message::MESSAGE_NOT_SET:

@@ -23,6 +23,9 @@ SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& s
       beats(epoch, box),
       site_echoes(epoch, beats, box),
       impatience(epoch.site().quorums(), box),
+      conditions(epoch, box),
+      detours(epoch, site_echoes, conditions, box),
+      lead(epoch, beats, site_echoes, conditions, box),
       site_(epoch.self.site) {}
 
 void SharedParts::on_timer(step::TimerName timer) {
@@ -43,7 +46,10 @@ void SharedParts::on_timer(step::TimerName timer) {
     case Own::kSynced:
       return beats.on_timer(timer.number);
     case Own::kSiteEcho:
-      return site_echoes.on_timer();
+      site_echoes.on_timer();
+      return lead.on_round();
+    case Own::kLeaving:
+      return lead.on_handover_timer();
   }
 }
 
@@ -58,9 +64,25 @@ void SharedParts::on_pace_message(ServerId from, const wire::PaceMessage& messag
   site_echoes.on_answer(from, message.echo_answer());
 }
 
+std::set<ServerId> SharedParts::avoided_servers() const {
+  std::set<ServerId> avoided = convicts.of_other_sites();
+  avoided.insert(conditions.leaving().begin(), conditions.leaving().end());
+  return avoided;
+}
+
+void SharedParts::seal_output(bool may_promise, bool is_paced, step::Output& output) {
+  lead.watch_output();
+  gate.seal_output(may_promise);
+  if (is_paced) beats.time_work();
+  transit.finish(output);
+  detours.copy_output(lead.is_busy());
+}
+
 void SharedParts::add_status(wire::PaceStatus& status) const {
   status.set_beat_us(static_cast<std::uint64_t>(beats.length().count()));
   slow_holders.add_status(status);
+  detours.add_status(status);
+  lead.add_status(status);
 }
 
 void SharedParts::check_invariants() const {

@@ -11,6 +11,8 @@
 #include "server/ordering/evidence_keeper.h"
 #include "server/ordering/flow_control.h"
 #include "server/ordering/last_leaders.h"
+#include "server/ordering/lead/detours.h"
+#include "server/ordering/lead/lead.h"
 #include "server/ordering/leader_term.h"
 #include "server/ordering/pace/beats.h"
 #include "server/ordering/pace/impatience.h"
@@ -34,10 +36,25 @@ struct SharedParts {
   SharedParts(const SharedParts&) = delete;
   SharedParts& operator=(const SharedParts&) = delete;
 
+  // Gives `take` the sender and the message, which it unwraps if that has come by a detour.
+  template <class Take>
+  void receive(ServerId from, const verify::Inbound& message, const Take& take) {
+    lead.on_message(from, message);
+    if (const auto* asked = std::get_if<verify::DetourAsked>(&message)) {
+      return detours.pass_on(from, *asked);
+    }
+    const auto* detoured = std::get_if<verify::Detoured>(&message);
+    if (detoured == nullptr) return take(from, message);
+    if (detours.accepts(*detoured)) take(detoured->origin, verify::message_of(*detoured));
+  }
   // The class must be one of step::SharedTimer.
   void on_timer(step::TimerName timer);
   // Takes echoes, their answers, complaints and lists of convicts, and ignores the other contents.
   void on_pace_message(ServerId from, const wire::PaceMessage& message);
+  // No update should be forwarded to these servers.
+  std::set<ServerId> avoided_servers() const;
+  // Ends the step. Promises are withheld unless the server `may_promise`.
+  void seal_output(bool may_promise, bool is_paced, step::Output& output);
   void add_status(wire::PaceStatus& status) const;
   void check_invariants() const;
 
@@ -57,6 +74,9 @@ struct SharedParts {
   SiteEchoes site_echoes;
   Impatience impatience;
   SlowHolders slow_holders;
+  Conditions conditions;
+  Detours detours;
+  Lead lead;
 
  private:
   const SiteId site_;

@@ -17,6 +17,7 @@
 #include "server/replica/epoch/joining_server.h"
 #include "server/replica/epoch/outsider.h"
 #include "server/replica/epoch/quarantine.h"
+#include "server/replica/epoch/withheld_output.h"
 #include "server/replica/process_memory.h"
 #include "server/state/backlog_records.h"
 #include "server/state/backup/snapshot_holder.h"
@@ -36,10 +37,6 @@ constexpr Duration kAskForCertificateAgain = 500ms;
 
 Error snapshot_mismatch() {
   return {ErrorCode::kCorrupt, "the stored snapshot does not match its digest"};
-}
-
-std::optional<crypto::Digest> initial_digest(const epochs::Chain& chain) {
-  return crypto::Digest::from(chain.current().initial_state().digest());
 }
 
 // Connects the state to the ordering, for one epoch.
@@ -66,11 +63,11 @@ class WiredServer final : public Server {
   Status open_ordering(ordering::Ordering::Options options, const step::layout::Stored& stored);
   bool load_snapshot();
   void replay();
+  void replay_in_quarantine();
   void start_ordering(const std::optional<wire::StableCheckpoint>& installed);
   bool lacks_initial_state() const;
-  bool delays_start() const {
-    return quarantine_.holds() || maintenance_.delays_start() || lacks_initial_state();
-  }
+  bool delays_replay() const { return maintenance_.delays_start() || lacks_initial_state(); }
+  bool delays_start() const { return quarantine_.holds() || (!withheld_ && delays_replay()); }
   bool wants_snapshot() const {
     return !quarantine_.holds() && (maintenance_.needs_newer_snapshot() || lacks_initial_state());
   }
@@ -89,6 +86,10 @@ class WiredServer final : public Server {
   void step_while_stopped(const Input& input);
 
   Sequence fetchable_checkpoint() const;
+  void store_older_checkpoints() {
+    snapshots_.store_older(ordering_->oldest_needed_checkpoint());
+    snapshots_.store_older_wide(ordering_->oldest_needed_wide_checkpoint());
+  }
   step::Output finish_step();
   step::Output abandon_step(const records::Unreadable& failure);
 
@@ -109,8 +110,9 @@ class WiredServer final : public Server {
   Quarantine quarantine_;
   state::BacklogRecords own_backlog_{snapshots_.pages().forest()};
   std::unique_ptr<ordering::Ordering> ordering_;
-  bool is_loaded_ = false;    // the service holds the snapshot
-  bool has_started_ = false;  // the log has been replayed, and the ordering runs
+  bool is_loaded_ = false;                  // the service holds the snapshot
+  bool has_started_ = false;                // the log has been replayed, and the ordering runs
+  std::optional<WithheldOutput> withheld_;  // from a replay in quarantine, until the start
 };
 
 state::ScrubProgress& scrub_of(ProcessMemory& memory) {
@@ -126,7 +128,8 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
       maintenance_(epoch_.cluster, epoch_.nonce, options.records, scrub_of(*memory_), snapshots_,
                    box_),
       execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table,
-                 initial_digest(chain), state::ClockQuorums::of(epoch_.cluster, *epoch_.keys)),
+                 crypto::Digest::from(chain.current().initial_state().digest()),
+                 state::ClockQuorums::of(epoch_.cluster, *epoch_.keys)),
       answers_(execution_, box_, chain.current().number),
       forks_(epoch_.cluster, box_),
       checkpoints_(epoch_.cluster, options.records, execution_, snapshots_, forks_, box_),
@@ -208,6 +211,15 @@ void WiredServer::replay() {
   execution_.make_replies(true);
 }
 
+// A backup needs the batches in the log too. This is the first thing that its step does.
+void WiredServer::replay_in_quarantine() {
+  if (withheld_ || !quarantine_.holds_used_store() || delays_replay() || !load_snapshot()) return;
+  probe<"server in quarantine replays its log for a snapshot">();
+  replay();
+  store_older_checkpoints();
+  withheld_.emplace(box_.output());
+}
+
 Status WiredServer::replay_only() try {
   if (!load_snapshot()) return snapshot_mismatch();
   if (!lacks_initial_state()) replay();
@@ -238,11 +250,12 @@ void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& in
   STEWARD_CHECK(loaded);
   has_started_ = true;
   // An earlier run has logged the commands in the server's own snapshot.
-  if (!installed) (void)execution_.admin_log().take_lines();
-  replay();
+  if (!installed && !withheld_) (void)execution_.admin_log().take_lines();
+  const std::size_t statements = box_.output().orders.size();
+  withheld_ ? std::exchange(withheld_, {})->release(box_.output()) : replay();
   std::vector<std::string>& lines = box_.output().orders;
   for (std::string& line : execution_.admin_log().take_lines()) lines.push_back(std::move(line));
-  for (std::string& line : lines) line += " (replayed at the start)";
+  for (std::size_t i = statements; i < lines.size(); ++i) lines[i] += " (replayed at the start)";
   if (!installed && transfer_.is_fetching()) transfer_.discard();
   ordering_->start(installed);
   forks_.start();
@@ -284,6 +297,7 @@ step::Output WiredServer::step(Input input, Duration now) try {
       [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer), in.clock); },
       [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
       [&](Resting& in) { ordering_->throttle(std::move(in.clients), std::move(in.liable)); },
+      [&](Leaving&) { box_.output().has_handed_over = !has_started_ || !ordering_->hand_over(); },
       [&](Answered& in) { on_initial_state(handover_.on_reply(in.member, in.reply)); }};
   std::visit(take, input);
   return finish_step();
@@ -293,6 +307,7 @@ step::Output WiredServer::step(Input input, Duration now) try {
 
 // After a fork, the other sites and the operator can still find out what has happened.
 void WiredServer::step_while_stopped(const Input& input) {
+  box_.output().has_handed_over = true;
   if (const auto* server = std::get_if<FromServer>(&input)) {
     const auto* in = std::get_if<verify::Introduced>(&*server->message);
     if (in != nullptr && in->body.has_digest_question()) {
@@ -340,7 +355,9 @@ void WiredServer::on_client_message(const FromClient& input) {
                            !std::holds_alternative<wire::StatusRequest>(*input.message) &&
                            !std::holds_alternative<verify::EpochAsked>(*input.message) &&
                            (query == nullptr || query->id() != wire::kEpochProbeId);
-  if (!has_started_ && needs_state) return;
+  const bool is_backup = std::holds_alternative<wire::SnapshotRequest>(*input.message);
+  if (is_backup) replay_in_quarantine();
+  if (!has_started_ && needs_state && !(is_backup && withheld_)) return;
   const Overloaded take{[&](const verify::CheckedUpdate& in) { on_update(connection, in); },
                         [&](const wire::Query& in) { on_query(connection, in); },
                         [&](const wire::SnapshotRequest& in) {
@@ -353,6 +370,14 @@ void WiredServer::on_client_message(const FromClient& input) {
                           ordering::renew_keys(connection, in, *ordering_, box_);
                         },
                         [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
+                        [&](const wire::LeadRequest& in) {
+                          ordering_->move_lead(in);
+                          box_.tell_status(connection, in.id(), status());
+                        },
+                        [&](const verify::CopiesAttested& in) {
+                          quarantine_.attest(in);
+                          box_.tell_status(connection, in.request.id(), status());
+                        },
                         [&](const verify::DeclaredGone& in) {
                           quarantine_.declare_gone(in, *ordering_);
                           box_.tell_status(connection, in.request.id(), status());
@@ -435,7 +460,7 @@ void WiredServer::on_fetched(const step::Fetched& fetched) {
     ordering_->on_fetched(fetched);
     return transfer_.release_replaced();
   }
-  if (!fetched.certificate) return;
+  if (!fetched.certificate || withheld_) return;
   transfer_.replace_stored();
   is_loaded_ = false;
   start_ordering(fetched.certificate);
@@ -461,6 +486,7 @@ step::Output WiredServer::finish_step() {
   // 1. The step may have repaired the last damage that delayed the start.
   if (!has_started_ && !delays_start()) start_ordering(std::nullopt);
   if (!has_started_) {
+    holder_.finish_step();
     handover_.finish_step_before_start();
     maintenance_.finish_step();
     return std::exchange(out, {});
@@ -469,8 +495,7 @@ step::Output WiredServer::finish_step() {
   // 2. The ordering may still execute batches.
   ordering_->on_fetch_target(snapshots_.fetch_target());
   ordering_->finish_step();
-  snapshots_.store_older(ordering_->oldest_needed_checkpoint());
-  snapshots_.store_older_wide(ordering_->oldest_needed_wide_checkpoint());
+  store_older_checkpoints();
   for (std::string& line : execution_.admin_log().take_lines()) {
     out.orders.push_back(std::move(line));
   }

@@ -50,7 +50,10 @@ struct Answered {
   Bytes member;
   wire::EpochReply reply;
 };
-using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting, Answered>;
+// The host is about to stop the server, and waits a while for step::Output::has_handed_over.
+struct Leaving {};
+using Input =
+    std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting, Answered, Leaving>;
 
 class Server {
  public:

@@ -205,6 +205,8 @@ const std::map<int, ordering::Binding> kBinding = {
     {wire::KIND_PROPOSALS, ordering::Binding::kNever},
     {wire::KIND_RENEWAL_EVENT, ordering::Binding::kNever},
     {wire::KIND_PACE, ordering::Binding::kNever},
+    {wire::KIND_DETOUR, ordering::Binding::kByContent},
+    {wire::KIND_DETOURED, ordering::Binding::kNever},
     {wire::KIND_DELIVERY, ordering::Binding::kNever},
     {wire::KIND_TRUSTED_SITE, ordering::Binding::kByContent}};
 
@@ -238,15 +240,15 @@ const std::map<int, bool> kIntroductionBinds = {{wire::Introduction::kHello, tru
 
 using Hierarchy = wire::hierarchy::ServerMessage;
 const std::map<int, bool> kHierarchyBinds = {
-    {Hierarchy::kPrePrepare, true},      {Hierarchy::kPrepare, true},
-    {Hierarchy::kNewRep, true},          {Hierarchy::kRequestLocalState, false},
-    {Hierarchy::kLocalState, true},      {Hierarchy::kNewLocalView, true},
-    {Hierarchy::kAruRequest, false},     {Hierarchy::kRequestGlobalState, false},
-    {Hierarchy::kGlobalState, true},     {Hierarchy::kGlobalStates, false},
-    {Hierarchy::kStanding, false},       {Hierarchy::kPassedOn, false},
-    {Hierarchy::kOrdered, false},        {Hierarchy::kFetchPayload, false},
-    {Hierarchy::kPayload, false},        {Hierarchy::kSignTogether, false},
-    {Hierarchy::kGlobalViewProof, false}};
+    {Hierarchy::kPrePrepare, true},    {Hierarchy::kPrepare, true},
+    {Hierarchy::kNewRep, true},        {Hierarchy::kRequestLocalState, false},
+    {Hierarchy::kLocalState, true},    {Hierarchy::kNewLocalView, true},
+    {Hierarchy::kAruRequest, false},   {Hierarchy::kRequestGlobalState, false},
+    {Hierarchy::kGlobalState, true},   {Hierarchy::kGlobalStates, false},
+    {Hierarchy::kStanding, false},     {Hierarchy::kPassedOn, false},
+    {Hierarchy::kOrdered, false},      {Hierarchy::kFetchPayload, false},
+    {Hierarchy::kHearingCheck, false}, {Hierarchy::kPayload, false},
+    {Hierarchy::kSignTogether, false}, {Hierarchy::kGlobalViewProof, false}};
 
 // Every alternative of a message that is one oneof, empty; none of ours has a number above 100.
 template <class Message>

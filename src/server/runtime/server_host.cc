@@ -169,6 +169,23 @@ ServerHost::~ServerHost() {
   links_.reset();
 }
 
+bool ServerHost::can_hand_over() const {
+  if (failed_ || has_ended_ || options_.is_frozen) return false;
+  if (watch_.stuck() != StuckWatch::Stuck{}) return false;
+  const auto& sites = options_.config.sites;
+  std::vector<std::uint32_t> voters(sites.size());
+  std::uint32_t able_sites = 0;
+  for (const auto& one : links_->stats().peers) {
+    const SiteId site = one.id.site;
+    if (!one.connected || site >= sites.size() || sites[site].is_executor(one.id.server)) continue;
+    if (++voters[site] == sites[site].quorums().quorum()) ++able_sites;
+  }
+  // A site that needs this server for its quorum can still resign in favour of other sites.
+  const SiteId own = options_.self.site;
+  if (able_sites >= options_.config.quorums().quorum()) ++voters[own];
+  return voters[own] >= sites[own].quorums().quorum();
+}
+
 bool ServerHost::stop_unless_stuck() {
   while (!loop_.stop_within(kStopPoll)) {
     if (watch_.stuck().step == Duration(0)) continue;
@@ -476,6 +493,7 @@ void ServerHost::perform(step::Output output) {
     from_clients_.answered(key, !output.executed.empty());
     telemetry_.on_answer(key, !output.executed.empty());
   }
+  if (output.has_handed_over) has_handed_over_ = true;
   if (output.failure) fail(*output.failure);
 }
 

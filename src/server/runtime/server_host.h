@@ -44,6 +44,14 @@ class ServerHost {
   ServerHost(const ServerHost&) = delete;
   ServerHost& operator=(const ServerHost&) = delete;
 
+  // The server asks its peers to take its roles, and goes on working. None of these three waits.
+  void begin_handover() {
+    loop_.post([this] { step(replica::Leaving{}); });
+  }
+  bool has_handed_over() const { return has_handed_over_; }
+  // It returns false if the server does not work, or if no quorum could take its roles.
+  bool can_hand_over() const;
+
   // It ends the server's work, or returns false if some of that is stuck. The destructor would then
   // wait for it. The steps before a stuck step are on disk by then, unless the disk hangs.
   bool stop_unless_stuck();
@@ -110,6 +118,7 @@ class ServerHost {
   Inbox from_clients_;
   std::array<std::atomic<bool>, limits::kMaxServersPerSite> sent_bad_vote_{};  // for the pool, then
   std::atomic<bool> failed_ = false;
+  std::atomic<bool> has_handed_over_ = false;
 
   std::unique_ptr<net::Links> links_;
   ThreadTeam team_;

@@ -56,6 +56,7 @@ enum class TimerClass : std::uint64_t {
   kLinkPace,
   kLeaderSitePace,
   kBrake,
+  kLeaving,
   kQuarantine,
 };
 constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {

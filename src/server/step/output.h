@@ -110,6 +110,7 @@ struct Output {
   std::optional<std::set<Bytes>> guests;
   std::vector<TimerId> when_durable;  // These timers fire when a promise would leave.
   Then then = Then::kGoOn;
+  bool has_handed_over = false;  // A server that was told to leave may now be stopped.
   // Records could not be read. There is only `write` then, and the server is not called again. If
   // the code is kCorrupt, the world opens a new server on the store, which repairs the damage.
   std::optional<Error> failure;

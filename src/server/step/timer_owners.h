@@ -46,7 +46,16 @@ enum class NodeTimer {
 enum class ExecutorTimer { kSupply, kPosition };
 
 // ordering::SharedParts handles these for both architectures.
-enum class SharedTimer { kSigning, kEvidence, kTransit, kStartWait, kTerm, kSynced, kSiteEcho };
+enum class SharedTimer {
+  kSigning,
+  kEvidence,
+  kTransit,
+  kStartWait,
+  kTerm,
+  kSynced,
+  kSiteEcho,
+  kLeaving
+};
 
 // ordering::ComposedOrdering handles these itself.
 enum class ComposedTimer {
@@ -134,6 +143,7 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kLinkPace: return among<Own>(ComposedTimer::kLinkPace);
     case kLeaderSitePace: return among<Own>(ComposedTimer::kLeaderSitePace);
     case kBrake: return among<Own>(ComposedTimer::kBrake);
+    case kLeaving: return among<Own>(SharedTimer::kLeaving);
     case kQuarantine: return among<Own>(ServerTimer::kQuarantine, NodeTimer::kQuarantine);
   }
   // clang-format on

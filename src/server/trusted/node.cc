@@ -147,6 +147,9 @@ step::Output Node::step(replica::Input input, Duration now) {
         heavy_keys_ = std::move(in);
         throttle();
       },
+      [&](replica::Leaving&) {
+        box_.output().has_handed_over = !has_started_ || !ordering_.hand_over();
+      },
       [&](replica::Answered& in) { on_answer(in); }};
   std::visit(take, input);
   return finish_step();
@@ -155,6 +158,7 @@ step::Output Node::step(replica::Input input, Duration now) {
 // After a fork, the other sites and the operator can still find out what has happened. The
 // executors are told to answer no more reads.
 void Node::step_while_stopped(const replica::Input& input) {
+  box_.output().has_handed_over = true;
   if (const auto* server = std::get_if<replica::FromServer>(&input)) {
     const auto* in = std::get_if<verify::Introduced>(&*server->message);
     if (in != nullptr && in->body.has_digest_question()) {
@@ -222,6 +226,14 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
       [&](const wire::StatusRequest& in) { box_.tell_status(connection, in.id(), status()); },
       [](const wire::SnapshotRequest&) {},  // Only the executors have the state.
       [&](const verify::EpochAsked& in) { on_question(connection, in); },
+      [&](const wire::LeadRequest& in) {
+        ordering_.move_lead(in);
+        box_.tell_status(connection, in.id(), status());
+      },
+      [&](const verify::CopiesAttested& in) {
+        quarantine_.attest(in);
+        box_.tell_status(connection, in.request.id(), status());
+      },
       [&](const verify::DeclaredGone& in) {
         quarantine_.declare_gone(in, ordering_);
         box_.tell_status(connection, in.request.id(), status());

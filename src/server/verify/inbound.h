@@ -115,11 +115,32 @@ struct Reported {
 // The sender is in an earlier or a later epoch, so its message means nothing here.
 struct OtherEpoch {};
 
-using Inbound = std::variant<LocalAgreement, ExpiredTimer, ShareReceived, wire::ShareRequest,
-                             SiteDataReceived, ForwardedUpdates, wire::StateRequest,
-                             wire::StateAnswer, RefreshReceived, Accusation, ProposalsShown,
-                             Introduced, HierarchyMessage, SiteWordReceived, Delivered, Reported,
-                             wire::TrustedSiteMessage, OtherEpoch, wire::PaceMessage, TimeoutShown>;
+// Only the messages that order updates take a detour (docs/protocols/lead.md#detours).
+constexpr bool may_take_detour(wire::Kind kind) {
+  return kind == wire::KIND_SITE_DATA || kind == wire::KIND_FORWARD ||
+         kind == wire::KIND_SITE_WORD || kind == wire::KIND_HIERARCHY;
+}
+// The sender asks this server to pass a message on to a third site.
+struct DetourAsked {
+  ServerId to;
+  Bytes header;  // This is the SignedHeader around the Detour. Its signature is not checked.
+};
+// A server of a third site has signed this message for this server.
+struct Detoured {
+  ServerId origin;
+  std::variant<SiteDataReceived, ForwardedUpdates, SiteWordReceived, HierarchyMessage> message;
+};
+
+using Inbound =
+    std::variant<LocalAgreement, ExpiredTimer, ShareReceived, wire::ShareRequest, SiteDataReceived,
+                 ForwardedUpdates, wire::StateRequest, wire::StateAnswer, RefreshReceived,
+                 Accusation, ProposalsShown, Introduced, HierarchyMessage, SiteWordReceived,
+                 Delivered, Reported, wire::TrustedSiteMessage, OtherEpoch, wire::PaceMessage,
+                 TimeoutShown, DetourAsked, Detoured>;
+
+inline Inbound message_of(const Detoured& in) {
+  return std::visit([](const auto& message) { return Inbound(message); }, in.message);
+}
 
 // An operator's order to renew the site's key shares, as the event to be ordered.
 struct RefreshOrdered {
@@ -133,13 +154,19 @@ struct DeclaredGone {
   Bytes client;
 };
 
+struct CopiesAttested {
+  wire::CopiesRequest request;
+  Bytes client;  // This is an operator's key.
+};
+
 // Clients may ask this, and so may the members of any epoch.
 struct EpochAsked {
   wire::EpochRequest request;
   Bytes asker;
 };
 
-using ClientInbound = std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered,
-                                   DeclaredGone, wire::SnapshotRequest, EpochAsked>;
+using ClientInbound =
+    std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered, DeclaredGone,
+                 CopiesAttested, wire::SnapshotRequest, wire::LeadRequest, EpochAsked>;
 
 }  // namespace steward::verify

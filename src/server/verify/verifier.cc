@@ -4,6 +4,7 @@
 #include <array>
 #include <deque>
 #include <set>
+#include <type_traits>
 
 #include "common/features.h"
 #include "common/probe.h"
@@ -16,6 +17,38 @@
 #include "wire/sessions.h"
 
 namespace steward::verify {
+namespace {
+
+bool is_voter(const ClusterConfig& config, ServerId server) {
+  return server.site < config.sites.size() &&
+         server.server < config.sites[server.site].servers.size();
+}
+
+bool is_in_third_site(const ClusterConfig& config, ServerId server, SiteId one, SiteId other) {
+  return is_voter(config, server) && one != other && server.site != one && server.site != other;
+}
+
+// The signer is a server of the cluster.
+Status check_detour(const wire::Detour& detour, const wire::SignedHeader& header,
+                    const crypto::KeyDirectory& keys, const wire::Domain& domain, Work& work) {
+  if (!may_take_detour(static_cast<wire::Kind>(detour.kind()))) {
+    return bad_input("a detour of a kind that takes none");
+  }
+  ++work.server_signatures;
+  const ServerId origin{header.site(), header.server()};
+  const Bytes statement = wire::server_statement(domain, wire::KIND_DETOUR, origin, header.body());
+  const Bytes& key = keys.sites[origin.site].servers[origin.server];
+  if (keys.signatures->verify(key, statement, header.signature())) return {};
+  return bad_input("a server's signature does not hold");
+}
+
+Status check_lead(const wire::LeadRequest& request, const ClusterConfig& config, bool is_operator) {
+  if (!is_operator) return bad_input("a request for the lead of somebody who is no operator");
+  if (is_voter(config, {request.site(), request.server()})) return {};
+  return bad_input("a request for the lead of a site or server that cannot lead");
+}
+
+}  // namespace
 
 wire::SignedHeader header_of(const wire::Envelope& envelope) {
   wire::SignedHeader header;
@@ -154,6 +187,51 @@ Result<Inbound> Verifier::take_updates(const Arrival& in) const {
     forwarded.updates.push_back(std::move(*update));
   }
   return Inbound(std::move(forwarded));
+}
+
+Result<Inbound> Verifier::take_detour(const Arrival& in) const {
+  const auto detour = wire::read<wire::Detour>(in.envelope.body(), "detour");
+  if (!detour) return detour.error();
+  const ServerId to{detour->site(), detour->server()};
+  if (!is_voter(config_, in.from) || !is_in_third_site(config_, to, in.from.site, self_.site)) {
+    return bad_input("a detour that does not join three sites");
+  }
+  const Status status = check_detour(*detour, header_of(in.envelope), *keys_, domain_, in.work);
+  if (!status) return status.error();
+  return Inbound(DetourAsked{to, in.header});
+}
+
+// The message inside passes the checks that it would have passed on the direct link. The relay
+// cannot make those checks and is not to blame, so a message that fails them arrives empty.
+Result<Inbound> Verifier::take_detoured(const Arrival& in) const {
+  const auto header = wire::read<wire::SignedHeader>(in.envelope.body(), "detour");
+  if (!header) return header.error();
+  const ServerId origin{header->site(), header->server()};
+  if (!is_in_third_site(config_, origin, in.from.site, self_.site)) {
+    return bad_input("a detour that does not join three sites");
+  }
+  auto detour = wire::read<wire::Detour>(header->body(), "detour");
+  if (!detour) return detour.error();
+  if (ServerId{detour->site(), detour->server()} != self_)
+    return bad_input("a detour to another server");
+  const Status status = check_detour(*detour, *header, *keys_, domain_, in.work);
+  if (!status) return status.error();
+  wire::Envelope envelope;
+  envelope.set_kind(static_cast<wire::Kind>(detour->kind()));
+  envelope.set_site(origin.site);
+  envelope.set_server(origin.server);
+  envelope.mutable_body()->swap(*detour->mutable_body());
+  envelope.mutable_attachment()->swap(*detour->mutable_attachment());
+  auto inner = decode(origin, envelope, false, in.work);
+  if (!inner) return Inbound(Detoured{origin, ForwardedUpdates{}});
+  const auto wrap = [origin]<class Message>(Message& message) -> Result<Inbound> {
+    if constexpr (std::is_constructible_v<decltype(Detoured::message), Message>) {
+      return Inbound(Detoured{origin, std::move(message)});
+    } else {
+      return bad_input("a detour of a kind that takes none");
+    }
+  };
+  return std::visit(wrap, *inner);
 }
 
 // Of the state of a site nothing is for others but what all sites share; of an integrated one that
@@ -401,19 +479,35 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
     return verified(std::move(*message->mutable_query()));
   }
   if (message->has_status_request()) return verified(message->status_request());
-  if (message->has_snapshot_request()) {
+  auto command = take_command(client, *message, work);
+  if (!command) return command.error();
+  return verified(std::move(*command));
+}
+
+// Only operators may send these.
+Result<ClientInbound> Verifier::take_command(BytesView client, wire::ClientMessage& message,
+                                             Work& work) const {
+  if (message.has_snapshot_request()) {
     if (!keys_->is_operator(client)) return bad_input("a snapshot for somebody who is no operator");
-    message->mutable_snapshot_request()->set_client(Bytes(client));
-    return verified(message->snapshot_request());
+    message.mutable_snapshot_request()->set_client(Bytes(client));
+    return ClientInbound(message.snapshot_request());
   }
-  if (message->has_gone_request()) {
-    if (Status status = check_gone(message->gone_request(), client, work); !status) {
+  if (message.has_lead_request()) {
+    const Status status = check_lead(message.lead_request(), config_, keys_->is_operator(client));
+    if (!status) return status.error();
+    return ClientInbound(message.lead_request());
+  }
+  if (message.has_copies_request() && keys_->is_operator(client)) {
+    return ClientInbound(CopiesAttested{message.copies_request(), Bytes(client)});
+  }
+  if (message.has_gone_request()) {
+    if (Status status = check_gone(message.gone_request(), client, work); !status) {
       return status.error();
     }
-    return verified(DeclaredGone{message->gone_request(), Bytes(client)});
+    return ClientInbound(DeclaredGone{message.gone_request(), Bytes(client)});
   }
-  if (message->has_refresh_request()) {
-    const wire::RefreshOrder& sent = message->refresh_request().order();
+  if (message.has_refresh_request()) {
+    const wire::RefreshOrder& sent = message.refresh_request().order();
     wire::RefreshOrder order;  // without the fields that nobody knows
     order.set_site(sent.site());
     order.set_share_epoch(sent.share_epoch());
@@ -423,7 +517,7 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
     event.set_refresh_order(order.SerializeAsString());
     const Status status = check_refresh_order(event.refresh_order(), work);
     if (!status) return status.error();
-    return verified(RefreshOrdered{message->refresh_request().id(), event.SerializeAsString()});
+    return ClientInbound(RefreshOrdered{message.refresh_request().id(), event.SerializeAsString()});
   }
   return bad_input("not a client's request");
 }

@@ -91,6 +91,8 @@ class Verifier {
                                                                      Work& work) const;
 
   // The site as one machine (verifier.cc), its key and evidence (verifier_keys.cc).
+  Result<ClientInbound> take_command(BytesView client, wire::ClientMessage& message,
+                                     Work& work) const;
   Result<Inbound> take_timer(const Arrival& in) const;
   Result<Inbound> take_site_data(const Arrival& in) const;
   Result<Inbound> take_updates(const Arrival& in) const;
@@ -100,6 +102,8 @@ class Verifier {
   Result<Inbound> take_share(const Arrival& in) const;
   Result<Inbound> take_share_request(const Arrival& in) const;
   Result<Inbound> take_pace(const Arrival& in) const;
+  Result<Inbound> take_detour(const Arrival& in) const;
+  Result<Inbound> take_detoured(const Arrival& in) const;
   Result<Inbound> take_shown_timeout(const Arrival& in) const;
   Result<Inbound> take_refresh(const Arrival& in) const;
   Result<Inbound> take_renewal_event(const Arrival& in) const;

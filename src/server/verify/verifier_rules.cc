@@ -63,6 +63,8 @@ enum class Most {
   kStateRequest,
   kReport,   // on all that a server of Steward knows
   kReports,  // of a quorum, with the constraints of sites
+  kDetour,
+  kSignedDetour,
   kFrame,
 };
 
@@ -101,6 +103,10 @@ std::size_t most_bytes(Most most, std::size_t quorum, std::size_t checkpoint_int
       return limits::kMaxReportsBytes / quorum;  // a quorum of them has to fit into one message
     case Most::kReports:
       return limits::kMaxFrameBytes - kAroundReports;
+    case Most::kDetour:
+      return limits::kMaxDetourBytes;
+    case Most::kSignedDetour:
+      return limits::kMaxDetourBytes + kAround;
     case Most::kFrame:
       return limits::kMaxFrameBytes;
   }
@@ -212,7 +218,10 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
       {KIND_PACE, P::kConvicted, kComposed, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       {KIND_PACE, P::kTimeout, kComposed, kSite, kNot, kNothing, kCertificate,
        &V::take_shown_timeout},
+      {KIND_PACE, P::kCondition, kAll, kAnySite, kNot, kNothing, kLittle, &V::take_pace},
       // In all compositions.
+      {KIND_DETOUR, 0, kAll, kAnySite, kLater, kNothing, kDetour, &V::take_detour},
+      {KIND_DETOURED, 0, kAll, kAnySite, kNot, kNothing, kSignedDetour, &V::take_detoured},
       {KIND_SHARE, 0, kAll, kSite, kLater, kNothing, kShare, &V::take_share},
       {KIND_SHARE_REQUEST, 0, kAll, kSite, kNot, kNothing, kLittle, &V::take_share_request},
       {KIND_ACCUSATION, 0, kAll, kSite, kNot, kNothing, kEvidence, &V::take_accusation},
@@ -261,6 +270,8 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
        &V::take_hierarchy},
       {KIND_HIERARCHY, S::kPassedOn, kSteward, kSite, kNot, kNothing, kFrame, &V::take_hierarchy},
       {KIND_HIERARCHY, S::kOrdered, kSteward, kAnySite, kNot, kBatch, kCertificate,
+       &V::take_hierarchy},
+      {KIND_HIERARCHY, S::kHearingCheck, kSteward, kAnySite, kNot, kNothing, kLittle,
        &V::take_hierarchy},
       {KIND_HIERARCHY, S::kFetchPayload, kSteward, kAnySite, kNot, kNothing, kLittle,
        &V::take_hierarchy},

@@ -65,6 +65,8 @@ class EdgeTable : public VerifierTest {
     say(wire::KIND_PACE, pace, false, true);
     pace.mutable_echo_answer()->set_id(1);
     say(wire::KIND_PACE, pace, false, true);
+    pace.mutable_condition()->set_is_leaving(true);
+    say(wire::KIND_PACE, pace, false, true);
     pace.mutable_impatient()->set_view(1);
     say(wire::KIND_PACE, pace, false, complains_anywhere);
   }
@@ -280,6 +282,40 @@ TEST_F(PbftEdge, AShownTimeoutCountsOnlyIfEachVoteHolds) {
             "too few timer proofs");
 }
 
+TEST_F(PbftEdge, ADetourProvesItsOriginAndItsReceiver) {
+  wire::Forward forward;
+  forward.add_updates(update());
+  wire::Detour detour;
+  detour.set_kind(wire::KIND_FORWARD);
+  detour.set_body(forward.SerializeAsString());
+  const auto brought_by = [&](ServerId relay, wire::Kind signed_as = wire::KIND_DETOUR) {
+    const Bytes body = header({2, 1}, signed_as, detour.SerializeAsString());
+    return refusal(relay, frame_of(relay, wire::KIND_DETOURED, body, false, {}));
+  };
+  EXPECT_EQ(brought_by({1, 1}), "accepted");
+  EXPECT_EQ(brought_by({1, 1}, wire::KIND_SHARE), "a server's signature does not hold");
+  EXPECT_EQ(brought_by({0, 1}), "a detour that does not join three sites");
+  EXPECT_EQ(brought_by({2, 0}), "a detour that does not join three sites");
+  detour.set_server(1);
+  EXPECT_EQ(brought_by({1, 1}), "a detour to another server");
+  detour.set_server(0);
+  detour.set_body("junk");
+  EXPECT_EQ(brought_by({1, 1}), "accepted") << "The relay is not to blame.";
+  detour.set_kind(wire::KIND_DETOURED);
+  EXPECT_EQ(brought_by({1, 1}), "a detour of a kind that takes none");
+}
+
+TEST_F(PbftEdge, ADetourLeadsToAServerOfAThirdSite) {
+  for (const ServerId to : {ServerId{2, 3}, {2, 4}, {1, 0}, {0, 1}, {99, 0}}) {
+    wire::Detour detour;
+    detour.set_kind(wire::KIND_FORWARD);
+    detour.set_site(to.site);
+    detour.set_server(to.server);
+    const Bytes asked = frame_of({1, 1}, wire::KIND_DETOUR, detour.SerializeAsString(), true, {});
+    EXPECT_EQ(refusal({1, 1}, asked) == "accepted", (to == ServerId{2, 3})) << to_string(to);
+  }
+}
+
 TEST_F(PbftEdge, ALinkQuestionHasFewSamples) {
   wire::PaceMessage message;
   for (int i = 0; i < 1024; ++i) message.mutable_link_question()->add_messages(1);
@@ -452,6 +488,7 @@ class StewardEdge : public EdgeTable {
     const auto batches = hierarchy::encode_round(std::vector{batch, wire::make_batch({})}, round);
     say_steward([&](auto& out) { *out.mutable_pre_prepare() = round; }, false, batches);
     say_steward([&](auto& out) { out.mutable_prepare()->set_following(1); });
+    say_steward([&](auto& out) { out.mutable_hearing_check()->set_is_answer(true); }, true);
     say_steward([&](auto& out) { out.mutable_fetch_payload()->set_digest(digest); }, true);
     say_steward([&](auto& out) { out.mutable_payload()->set_digest(digest); }, true, batch);
     say_steward(

@@ -9,6 +9,7 @@
 #include "sim/attacks/attacks.h"
 #include "sim/checks/effects.h"
 #include "sim/checks/steward_words.h"
+#include "wire/pace.pb.h"
 
 namespace steward::sim {
 namespace {
@@ -145,7 +146,10 @@ class Mutate final : public Strategy {
   void send(const Scene& scene, Parcel parcel, std::vector<Parcel>& out) override {
     if (parcel.to != scene.self) {
       remember(parcel.message);
-      if (scene.random.below(one_in_) == 0) spoil(scene, parcel.message);
+      if (scene.random.below(one_in_) == 0) {
+        spoil(scene, parcel.message);
+        if (scene.random.below(4) == 0) out.push_back(unasked(scene, parcel));
+      }
     }
     out.push_back(std::move(parcel));
   }
@@ -166,6 +170,28 @@ class Mutate final : public Strategy {
     auto& earlier = earlier_[message.kind];
     earlier.push_back(message);
     if (earlier.size() > kRemembered) earlier.pop_front();
+  }
+
+  // A correct server rarely announces a stop or takes a detour, so mutation alone would miss both.
+  static Parcel unasked(const Scene& scene, const Parcel& parcel) {
+    Parcel result{parcel.to, {}};
+    if (parcel.to.site == scene.self.site || scene.random.below(4) == 0) {
+      wire::PaceMessage pace;
+      pace.mutable_condition()->set_is_leaving(true);
+      result.message.kind = wire::KIND_PACE;
+      result.message.body = pace.SerializeAsString();
+      return result;
+    }
+    wire::Detour detour;
+    detour.set_site(static_cast<SiteId>(scene.random.below(scene.config.sites.size())));
+    detour.set_server(parcel.to.server);
+    detour.set_kind(static_cast<std::uint32_t>(parcel.message.kind));
+    detour.set_body(parcel.message.body);
+    if (parcel.message.attachment) detour.set_attachment(parcel.message.attachment->encoded);
+    result.message.kind = wire::KIND_DETOUR;
+    result.message.sign = true;
+    result.message.body = detour.SerializeAsString();
+    return result;
   }
 
   void spoil(const Scene& scene, step::Outgoing& message) const {

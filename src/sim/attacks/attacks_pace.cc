@@ -350,7 +350,10 @@ class RaiseFalseAlarms final : public Strategy {
       if (message.has_echo_answer()) {
         message.mutable_echo_answer()->clear_sync_us();
         message.mutable_echo_answer()->clear_beat_us();
+        lie_in(scene, *message.mutable_echo_answer()->mutable_condition());
       }
+      if (message.has_echo()) lie_in(scene, *message.mutable_echo()->mutable_condition());
+      if (message.has_condition()) lie_in(scene, *message.mutable_condition());
       if (message.has_link_answer()) {
         message.mutable_link_answer()->set_missed(std::numeric_limits<std::uint32_t>::max());
       }
@@ -375,6 +378,15 @@ class RaiseFalseAlarms final : public Strategy {
 
  private:
   static constexpr std::size_t kMostUpdateBytes = 2 << 10;
+
+  // It resigns in its site's name, and reports broken links or offers itself as a relay.
+  static void lie_in(const Scene& scene, wire::Condition& condition) {
+    const std::uint64_t sites = scene.config.sites.size();
+    condition.set_silent_sites(static_cast<std::uint32_t>(scene.random.below(1ULL << sites)));
+    condition.set_keeps_up(true);
+    condition.set_resigns_before(1 + scene.self.site + sites * scene.random.below(2));
+    condition.set_moves_before(std::numeric_limits<std::uint64_t>::max());
+  }
 
   void alarm(const Scene& scene, std::vector<Parcel>& out) const {
     Machine* machine = corrupt_machine(cluster_, scene.self);

@@ -22,8 +22,10 @@ bool has_route(const Bytes& encoded) {
   return message.ParseFromString(encoded) && message.has_route();
 }
 
-// A trusted node cannot tell padding from the parts of a state that it relays.
+// A trusted node cannot tell padding from the parts of a state that it relays. The same holds for
+// the message in a detour.
 bool is_relayed(const step::Outgoing& message) {
+  if (message.kind == wire::KIND_DETOURED) return true;
   if (message.kind == wire::KIND_STATE) return has_route<wire::StateAnswer>(message.body);
   return message.kind == wire::KIND_STATE_REQUEST && has_route<wire::StateRequest>(message.body);
 }

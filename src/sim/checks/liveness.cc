@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/checks/answer_bound.h"
+#include "sim/checks/failover_bound.h"
 #include "sim/exemptions.h"
 
 namespace steward::sim {
@@ -19,6 +20,7 @@ constexpr Sequence kMostLag = 32;             // batches
 constexpr Duration kSilentSource{1'000'000};  // server/state/transfer/state_fetch.h: twice 500 ms
 constexpr std::int64_t kPhasesOfRenewal = 4;  // Each waits for a server that is away.
 constexpr std::int64_t kLinkBackOff = 32;     // protocol/site/blink/virtual_links.h
+constexpr std::int64_t kClientBackOff = 8;    // client/client.h
 constexpr std::int64_t kCrossings = 3;        // of the wide area, for an update of a remote client
 
 // A time-out that begins with `first` and doubles each time that it runs out, up to `cap`: how long
@@ -27,14 +29,6 @@ Duration grown(Duration first, Duration cap, Duration outage) {
   Duration timeout = first;
   for (Duration passed = first; passed <= outage && timeout < cap; passed += timeout) timeout *= 2;
   return std::min(timeout, std::max(first, cap));
-}
-
-std::int64_t most_faults(const ClusterConfig& config) {
-  std::int64_t faults = 0;
-  for (const SiteConfig& site : config.sites) {
-    faults = std::max<std::int64_t>({faults, site.faults, site.executor_faults});
-  }
-  return faults;
 }
 
 // How long a server that restarts waits for silent ones, which may know better than its disk.
@@ -67,13 +61,21 @@ Duration steward_bound(const ClusterConfig& config, Duration outage) {
   const Duration t2 = (faults + 2) * t1 + t1 / 4;
   const Duration t3 = (faults + 3) * t2 + t1 / 4;
   const Duration client =
-      grown(timeouts.client_retry, exemptions::longest_retry_period(config), outage);
+      grown(timeouts.client_retry, kClientBackOff * timeouts.client_retry, outage);
   const Duration catch_up = timeouts.idle_status_interval + faults * kSilentSource;
   return client + 2 * timeouts.client_retry + (config.site_faults + 2) * t3 + (faults + 1) * t2 +
          catch_up + faults * timeouts.fair;
 }
 
 }  // namespace
+
+std::int64_t most_faults(const ClusterConfig& config) {
+  std::int64_t faults = 0;
+  for (const SiteConfig& site : config.sites) {
+    faults = std::max<std::int64_t>({faults, site.faults, site.executor_faults});
+  }
+  return faults;
+}
 
 // Between sites each crossing adds what it takes to find a pair of servers that forward and
 // receive, and each of up to F leader sites that are lost its time-out, and what it takes to
@@ -92,7 +94,7 @@ Duration progress_bound(const ClusterConfig& config, Duration outage) {
   const Duration catch_up = timeouts.idle_status_interval + faults * kSilentSource;
   const Duration site = views + catch_up + timeouts.view_change + faults * timeouts.fair;
   const Duration client =
-      grown(timeouts.client_retry, exemptions::longest_retry_period(config), outage) +
+      grown(timeouts.client_retry, kClientBackOff * timeouts.client_retry, outage) +
       recognition(config);
   if (config.sites.size() == 1) return client + site;
   const Duration crossing =
@@ -113,8 +115,8 @@ Duration fairness_allowance(const ClusterConfig& config) {
   const TimeoutConfig& timeouts = config.timeouts;
   const std::int64_t faults = most_faults(config);
   const Duration site = faults * (timeouts.fair + timeouts.view_change);
-  if (config.sites.size() == 1) return timeouts.client_retry + site;
-  return timeouts.client_retry + kCrossings * (site + (2 * faults + 1) * timeouts.link);
+  if (config.sites.size() == 1) return 2 * timeouts.client_retry + site;
+  return 2 * timeouts.client_retry + kCrossings * (site + (2 * faults + 1) * timeouts.link);
 }
 
 namespace {
@@ -211,12 +213,11 @@ bool may_still_catch_up(World& world, SiteId site, const WideBytes& before, Dura
   return false;
 }
 
-void forget_waits_for_readmission(World& world, const std::vector<SiteId>& sites,
-                                  Duration allowance) {
+void forget_waits_for_readmission(World& world, const std::vector<SiteId>& sites) {
   const DiskFaults& disks = world.disk_faults();
   for (const SiteId site : sites) {
     const bool waits = disks.may_need_readmission(site) && disks.is_site_in_quarantine(site);
-    if (!exemptions::owes_fairness(waits)) world.clients(site).watch_waits(allowance);
+    if (!exemptions::owes_fairness(waits)) world.clients(site).watch_waits();
   }
 }
 
@@ -291,7 +292,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   world.faults().heal_all_but(outside);
   const std::vector<SiteId> sites = sites_of_core(world, outside);
   const Duration begun = world.now();
-  for (const SiteId site : sites) world.clients(site).watch_waits(demand.allowance);
+  for (const SiteId site : sites) world.clients(site).watch_waits();
   const std::map<SiteId, Rules> versions = versions_of_sites(world);
   const auto is_excused = [&](SiteId site) {
     return exemptions::may_stay_behind(world.chain().current().config, versions.at(site),
@@ -306,11 +307,13 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   };
   std::vector<SiteId> never_excused = sites;
   std::vector<SiteId> behind = sites;
-  AnswerBound answers(world, exemptions::longest_retry_period(world.config()) + demand.allowance);
+  const Duration repeat = exemptions::time_to_repeat(world.config(), world.has_light_load());
+  AnswerBound answers(world, demand.allowance + repeat);
+  FailoverBound failovers(world, outside);
   Duration longest{0};
   bool stopped = false;
   while (true) {
-    forget_waits_for_readmission(world, sites, demand.allowance);
+    forget_waits_for_readmission(world, sites);
     std::vector<SiteId> keeping_up = sites;
     std::erase_if(keeping_up, is_excused);
     std::erase_if(never_excused, is_excused);
@@ -332,7 +335,9 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
                       to_ms(*since) / 1e3, to_ms(demand.bound) / 1e3));
       return std::nullopt;
     }
-    if (!fair(world, never_excused, demand) || !answers.holds_for(sites)) return std::nullopt;
+    if (!fair(world, never_excused, demand) || !answers.holds_for(sites) ||
+        !failovers.holds_for(sites))
+      return std::nullopt;
     if (stopped && !since) break;
     world.run_for(kStep);
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <set>
@@ -10,6 +11,8 @@
 #include "sim/world.h"
 
 namespace steward::sim {
+
+std::int64_t most_faults(const ClusterConfig& config);  // This is the largest f of any site.
 
 // How long a correct client waits at most while, in each of enough sites, a quorum of servers is
 // well and connected, after they were not for `outage`. From the time-outs of the cluster file;
@@ -33,8 +36,8 @@ struct Demand {
 // the last answers. Returns how long one
 // has waited at most, since it asked or since the healing, whichever was later. Nullopt, and a
 // violation, as soon as a client of a site in the core has waited too long, or much longer than
-// most, or a site has not caught up within the bound. The shorter bound of answer_bound.h applies
-// too.
+// most, or a site has not caught up within the bound. The shorter bounds of answer_bound.h and
+// failover_bound.h apply too.
 std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& outside,
                                         const Demand& demand);
 

@@ -323,6 +323,7 @@ void Machine::perform(step::Output output) {
     }
   }
   store(output, std::move(promises));
+  if (output.has_handed_over) has_handed_over_ = true;
   if (output.guests) guests_ = std::move(*output.guests);
   for (const step::Question& question : output.questions) env_.ask(*this, question);
   for (const step::ToClient& message : output.to_clients) {
@@ -489,6 +490,11 @@ void Machine::jump_clock(Duration by) {
 void Machine::expect_rules(Rules rules) {
   expected_rules_ = rules;
   if (running()) server_->expect_rules(rules);
+}
+
+void Machine::leave() {
+  has_handed_over_ = false;
+  step(std::make_shared<std::optional<replica::Input>>(replica::Leaving{}));
 }
 
 void Machine::rest(std::set<Bytes> clients) {

@@ -103,8 +103,10 @@ class Machine {
   }
   bool admits(const Bytes& key) const;
 
-  void start();                // from what its disk holds
-  void crash(Random& random);  // loses what was not durable
+  void start();                                              // from what its disk holds
+  void crash(Random& random);                                // loses what was not durable
+  void leave();                                              // The running server gets SIGTERM.
+  bool has_handed_over() const { return has_handed_over_; }  // since then
   // A backup of the disk as it is now; and, while it does not run, an empty disk, the backup, or
   // another one.
   void back_up() { backup_ = disk_.image(); }
@@ -231,6 +233,7 @@ class Machine {
   bool hears_convicted_ = false;
   std::shared_ptr<ConvictCheck> convict_check_;  // of this run, if the server is correct
   std::optional<replica::StartConditions> start_conditions_;  // for as long as its process lives
+  bool has_handed_over_ = false;
   bool has_rotted_ = false;
   std::shared_ptr<replica::ProcessMemory> memory_;
   bool abandoned_ = false;  // a step of this run, so that it takes no further one

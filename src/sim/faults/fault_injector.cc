@@ -11,6 +11,7 @@ namespace steward::sim {
 namespace {
 
 constexpr Duration kOperatorPause = 500ms;
+constexpr Duration kTimeToExit = 5ms;  // The last messages of a stopping server leave meanwhile.
 
 }  // namespace
 
@@ -28,6 +29,48 @@ void FaultInjector::schedule(const FaultPlan& plan) {
     const auto end = ended(episode.fault);
     if (!end || episode.kept) continue;
     env_.events.after(episode.until, [this, fault = *end] { inject(fault); });
+  }
+}
+
+void FaultInjector::apply(const Restart& fault) {
+  stop_if_leaving(fault.server);
+  supervisor_.release(fault.server);
+}
+
+void FaultInjector::apply(const Terminate& fault) {
+  Machine& host = cluster_.machine(fault.server);
+  if (!host.running() || leaving_.contains(fault.server)) return supervisor_.hold(fault.server);
+  host.leave();
+  await_handover(fault.server, env_.events.now() + env_.config.timeouts.view_change);
+}
+
+void FaultInjector::await_handover(ServerId server, Duration end) {
+  const Machine& host = cluster_.machine(server);
+  const bool exits =
+      host.has_handed_over() || !host.running() || env_.events.now() + kTimeToExit >= end;
+  leaving_[server] = env_.events.after(kTimeToExit, [this, server, end, exits] {
+    leaving_.erase(server);
+    exits ? supervisor_.hold(server) : await_handover(server, end);
+  });
+}
+
+void FaultInjector::stop_if_leaving(ServerId server) {
+  const auto look = leaving_.extract(server);
+  if (look.empty()) return;
+  env_.events.cancel(look.mapped());
+  supervisor_.hold(server);
+}
+
+void FaultInjector::apply(const MoveLead& fault) {
+  wire::ClientMessage message;
+  message.mutable_lead_request()->set_site(fault.site);
+  if (fault.server) message.mutable_lead_request()->set_server(*fault.server);
+  const auto frame = std::make_shared<const Bytes>(message.SerializeAsString());
+  for (const epochs::Member& member : cluster_.chain().current().members()) {
+    if (fault.server && member.id.site != fault.site) continue;
+    Machine& host = cluster_.host(member.key);
+    host.receive_from_client(clients_.new_connection(), env_.keys.clients.front()->public_key(),
+                             frame);
   }
 }
 
@@ -147,6 +190,7 @@ void FaultInjector::declare_gone_while_outside() {
 
 void FaultInjector::heal_server(ServerId server) {
   apply(RestartLoop{server, Duration(0), Duration(0), false});
+  stop_if_leaving(server);
   supervisor_.forget_holds(server);
   failed_.erase(server);
   paused_.erase(server);

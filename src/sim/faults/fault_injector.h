@@ -46,13 +46,15 @@ class FaultInjector {
 
   void apply(const SetNetwork& fault) { network_.set_faults(fault.faults); }
   void apply(const Crash& fault) { supervisor_.hold(fault.server); }
-  void apply(const Restart& fault) { supervisor_.release(fault.server); }
   void apply(const SlowCpu& fault) { cluster_.machine(fault.server).slow_cpu(fault.times); }
   void apply(const SlowDisk& fault) { cluster_.machine(fault.server).slow_disk(fault.times); }
   void apply(const SlowLinks& fault) { network_.slow_links(fault.server, fault.times); }
   void apply(const SetClock& fault) { cluster_.machine(fault.server).set_clock(fault.percent); }
   void apply(const JumpClock& fault) { cluster_.machine(fault.server).jump_clock(fault.by); }
   void apply(const Ambush& fault) { env_.ambushes.lay(fault); }
+  void apply(const Restart& fault);
+  void apply(const Terminate& fault);
+  void apply(const MoveLead& fault);
   void apply(const RestartLoop& fault);
   void apply(const Pause& fault);
   void apply(const CutSite& fault);
@@ -65,6 +67,8 @@ class FaultInjector {
     disks_.apply(fault);
   }
 
+  void await_handover(ServerId server, Duration end);
+  void stop_if_leaving(ServerId server);
   void turn_loop(ServerId server);
   void heal_server(ServerId server);
   void declare_gone_while_outside();
@@ -80,6 +84,7 @@ class FaultInjector {
   std::map<ServerId, std::uint32_t> paused_;  // This counts the pauses that have not ended.
   std::set<ServerId> failed_;                 // These servers stopped because their disks failed.
   std::map<ServerId, Loop> loops_;
+  std::map<ServerId, EventQueue::EventId> leaving_;  // Each event is the next look at that server.
   std::set<ServerId> outside_;  // These servers were not healed for the liveness phase.
 };
 

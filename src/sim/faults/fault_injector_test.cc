@@ -29,6 +29,22 @@ TEST(FaultInjector, AnEpisodeEndsOnTimeUnlessItIsKept) {
   EXPECT_TRUE(world->machine({0, 3}).running());
 }
 
+TEST(FaultInjector, ATerminatedServerStopsInTimeEvenIfNobodyTakesOver) {
+  const auto world = *World::make(test_cluster(1, 4), {});
+  world->run_for(1s);
+  world->network().cut_server({0, 0}, true);
+  world->inject(Terminate{{0, 0}});
+  EXPECT_TRUE(world->machine({0, 0}).running());
+  world->run_for(world->config().timeouts.view_change + 1ms);
+  EXPECT_FALSE(world->machine({0, 0}).running());
+  world->inject(Restart{{0, 0}});
+  world->inject(Terminate{{0, 0}});
+  world->inject(Restart{{0, 0}});
+  world->run_for(5s);
+  EXPECT_TRUE(world->machine({0, 0}).running());
+  EXPECT_EQ(world->machine({0, 0}).runs(), 3U);
+}
+
 TEST(FaultInjector, AFaultIsToldAndEntersTheTrace) {
   std::vector<std::string> told;
   WorldOptions options;

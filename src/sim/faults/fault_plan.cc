@@ -375,6 +375,14 @@ double seconds(Duration duration) { return static_cast<double>(duration.count())
 
 struct Describe {
   std::string operator()(const Crash& fault) const { return "crash " + to_string(fault.server); }
+  std::string operator()(const Terminate& fault) const {
+    return "terminate " + to_string(fault.server);
+  }
+  std::string operator()(const MoveLead& fault) const {
+    return "an operator moves the lead to " + (fault.server
+                                                   ? to_string(ServerId{fault.site, *fault.server})
+                                                   : "site " + std::to_string(fault.site));
+  }
   std::string operator()(const Restart& fault) const {
     return "restart " + to_string(fault.server);
   }
@@ -485,6 +493,8 @@ struct End {
   using Maybe = std::optional<Fault>;
   Maybe operator()(const SetNetwork& /*fault*/) const { return SetNetwork{}; }
   Maybe operator()(const Crash& fault) const { return Restart{fault.server}; }
+  Maybe operator()(const Terminate& fault) const { return Restart{fault.server}; }
+  Maybe operator()(const MoveLead& /*fault*/) const { return std::nullopt; }
   Maybe operator()(const Restart& /*fault*/) const { return std::nullopt; }
   Maybe operator()(RestartLoop fault) const { return off(fault); }
   Maybe operator()(Pause fault) const { return off(fault); }

@@ -20,6 +20,16 @@ struct SetNetwork {  // among all servers
 struct Crash {
   ServerId server;
 };
+// The server gets SIGTERM. It stops when it has handed its roles over, after `view_change`, or just
+// before its Restart, whichever comes first.
+struct Terminate {
+  ServerId server;
+};
+// No fault: an operator moves the lead to this site, or the site's own lead to this server.
+struct MoveLead {
+  SiteId site = 0;
+  std::optional<ServerIndex> server = {};
+};
 struct Restart {
   ServerId server;
 };
@@ -162,10 +172,10 @@ struct Ambush {
   bool on = true;
   bool operator==(const Ambush&) const = default;
 };
-using Fault =
-    std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk, SlowLinks,
-                 SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback, FailDisk, LoseDisk,
-                 Ambush, Rot, RaiseRules, BackUpSite, LoseSite, DeclareGone, LoseDisks>;
+using Fault = std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk,
+                           SlowLinks, SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback,
+                           FailDisk, LoseDisk, Ambush, Rot, RaiseRules, BackUpSite, LoseSite,
+                           DeclareGone, LoseDisks, Terminate, MoveLead>;
 
 // What ends it; nullopt for what has no end.
 std::optional<Fault> ended(const Fault& fault);

@@ -57,8 +57,9 @@ TEST(FaultPlan, NeverMoreThanTheClusterTolerates) {
     }
   }
   EXPECT_GT(cuts, 100U);
-  EXPECT_EQ(seen.size(), std::variant_size_v<Fault> - 8)
-      << "every kind is drawn except Restart, RaiseRules, forced disk loss and faults of a whole "
+  EXPECT_EQ(seen.size(), std::variant_size_v<Fault> - 10)
+      << "every kind is drawn except Restart, acts of operators, forced disk loss and faults of a "
+         "whole "
          "site";
 }
 

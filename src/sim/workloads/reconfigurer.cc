@@ -34,6 +34,8 @@ void raise_to_valid_limits(ClusterConfig& config) {
   if (config.ordering.max_batch_bytes < kLeastBatchBytes) {
     config.ordering.max_batch_bytes = kLeastBatchBytes;
   }
+  Duration& renewals = config.crypto.refresh_interval;
+  if (renewals != Duration(0)) renewals = std::max<Duration>(renewals, 1s);
   TimeoutConfig& timeouts = config.timeouts;
   timeouts.view_change =
       std::max({timeouts.view_change, 2 * timeouts.status_interval, timeouts.idle_status_interval});

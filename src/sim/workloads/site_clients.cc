@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "client/cluster_options.h"
 #include "common/probe.h"
 #include "service/kv/kv.pb.h"
+#include "sim/checks/liveness.h"
 #include "sim/exemptions.h"
 #include "wire/pack.h"
 #include "wire/sessions.h"
@@ -17,6 +19,8 @@ namespace {
 
 constexpr std::uint64_t kCounters = 8;
 constexpr Duration kPauseAfterFailure{100'000};
+constexpr std::size_t kSmallUpdateBytes = 5 << 10;  // docs/protocols/clients.md#limits
+constexpr std::size_t kAnswersToForgetDelay = 8;
 constexpr std::size_t kMostOperators = 8;
 constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
 
@@ -240,9 +244,8 @@ std::optional<SiteClients::WaitingRequest> SiteClients::oldest_request() const {
   return oldest;
 }
 
-void SiteClients::watch_waits(Duration allowance) {
+void SiteClients::watch_waits() {
   watched_since_ = env_.events.now();
-  allowance_ = allowance;
   for (User& user : users_) user.longest = Duration(0);
 }
 
@@ -256,9 +259,16 @@ std::vector<Duration> SiteClients::longest_waits() const {
 
 Duration SiteClients::waited(const User& user) const {
   const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
+  // A client pauses for long only during the faults, or for some answers after a slow one.
+  const auto recent =
+      std::span(update_latencies_)
+          .last(std::min(update_latencies_.size(), kAnswersToForgetDelay * users_.size()));
+  const auto is_slow = [this](Duration one) { return one >= env_.config.timeouts.client_retry; };
+  if (user.asked >= watched_since_ && std::ranges::none_of(recent, is_slow)) return wait;
+  const Duration allowed = fairness_allowance(env_.config);
   const Duration pause =
-      exemptions::own_pause(env_.config, user.asked < watched_since_, user.extra_delay);
-  return wait <= allowance_ + pause ? std::min(wait, allowance_) : wait;
+      exemptions::time_to_repeat(env_.config, user.payload.size() <= kSmallUpdateBytes);
+  return wait <= allowed + pause ? std::min(wait, allowed) : wait;
 }
 
 void SiteClients::ask(std::size_t index) {
@@ -284,7 +294,6 @@ void SiteClients::ask(std::size_t index) {
     user.payload = wire::pack_of({user.payload, between, user.payload});
   }
   client::Client& client = clients_[index % clients_.size()];
-  user.extra_delay = client.extra_delay();
   client::Output output;
   if (user.reading) {
     client.query(user.payload, user.seen, index, workload_.deadline, output);

@@ -92,9 +92,8 @@ class SiteClients {
   };
   // It includes the requests of operators and other workloads, but no wait for a signal.
   std::optional<WaitingRequest> oldest_request() const;
-  // The longest wait of each user since watch_waits. A wait counts for at most `allowance` if the
-  // client's own pauses explain the rest: it had asked before, or it had an extra delay.
-  void watch_waits(Duration allowance);
+  // The longest wait of each user since watch_waits.
+  void watch_waits();
   std::vector<Duration> longest_waits() const;
 
   const Bytes& public_key() const { return env_.keys.directory->clients[site_]; }
@@ -119,7 +118,6 @@ class SiteClients {
     bool is_tracked = false;  // The payload is in the form for a cluster with accountability.
     bool waiting = false;
     Duration asked{0};
-    Duration extra_delay{0};  // of its client when it asked
     Duration longest{0};
     Sequence seen = 0;
     std::uint64_t request = 0;  // as in Hops
@@ -179,7 +177,6 @@ class SiteClients {
   };
   std::map<client::Token, Asked> asked_;  // by operators; tokens beyond those of users
   Duration watched_since_{0};
-  Duration allowance_{0};
   std::vector<Duration> update_latencies_;
   std::vector<Duration> read_latencies_;
   std::vector<Hops> update_hops_;

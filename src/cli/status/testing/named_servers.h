@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "common/features.h"
 #include "crypto/fingerprint.h"
 #include "protocol/epochs/epoch.h"
 
@@ -14,6 +15,7 @@ namespace steward::cli {
 // The key of server 1.2 is "key 1.2", and its address is "host-1.2:7000".
 inline epochs::Epoch epoch_of(ClusterConfig config) {
   auto keys = std::make_shared<crypto::KeyDirectory>();
+  keys->rules = kNewestRules;
   for (SiteId id = 0; id < config.sites.size(); ++id) {
     crypto::SiteKeys& of_site = keys->sites.emplace_back();
     const auto add = [&](auto& addresses, auto& identities) {

@@ -129,7 +129,7 @@ bool ComposedOrdering::submit(const verify::CheckedUpdate& update) {
   return router_.where(key_of(update)) != UpdateRouter::Place::kNowhere;
 }
 
-void ComposedOrdering::receive(ServerId from, const verify::Inbound& message) {
+void ComposedOrdering::on_message(ServerId from, const verify::Inbound& message) {
   const Overloaded take{[&](const verify::LocalAgreement& in) { on_agreement(from, in); },
                         [&](const verify::SiteDataReceived& in) { on_site_data(from, in); },
                         [&](const verify::Introduced& in) { on_introduction(from, in); },
@@ -162,7 +162,9 @@ void ComposedOrdering::on_vote(ServerId from, const verify::ExpiredTimer& in) {
 void ComposedOrdering::on_pace_message(ServerId from, const wire::PaceMessage& in) {
   if (!is_paced()) return;
   shared_.on_pace_message(from, in);
-  if (in.has_convicted()) router_.avoid(shared_.convicts.of_other_sites());
+  if (shared_.conditions.take_change() || in.has_convicted()) {
+    router_.avoid(shared_.avoided_servers());
+  }
   if (in.has_link_answer()) link_pace_.on_answer(from, in.link_answer());
   const bool can_judge = is_current() && !machine_.wide_agreement().backlog().is_active();
   if (in.has_link_question() && can_judge) arrivals_.answer(from, in.link_question());
@@ -343,6 +345,7 @@ void ComposedOrdering::finish_step() {
   // 2. A slow leader or the end of a term can change the view. Waiting updates then move to their
   // new leaders.
   follow_last_leaders();
+  follow_lead();
   const std::vector<site::LmOutputs> ordered = executor_.take_outputs();
   judge_speed(ordered);
   skip_convicted_leader();
@@ -395,6 +398,14 @@ void ComposedOrdering::follow_last_leaders() {
   if (!last_leaders_.skips_site() || skipped_in_ == view || !votes_.generation_of(timer)) return;
   skipped_in_ = view;
   votes_.on_timer(timer);
+}
+
+// LeaderPace, LinkPace and LeaderSitePace complain of the holders that are not wanted.
+void ComposedOrdering::follow_lead() {
+  const bool keeps_up = is_current() && !machine_.wide_agreement().is_held();
+  shared_.lead.follow({state_.order.rules(), agreement_.progress().installed,
+                       machine_.wide().installed, machine_.wide().committed, voting(), keeps_up,
+                       !machine_.pending_updates().empty()});
 }
 
 // LeaderPace complains of a convict whose view is installed.
@@ -509,11 +520,7 @@ void ComposedOrdering::expect_work() {
   follow_view();
 }
 
-void ComposedOrdering::seal_output() {
-  gate_.seal_output(voting());
-  if (is_paced()) shared_.beats.time_work();
-  transit_.finish(box_.output());
-}
+void ComposedOrdering::seal_output() { shared_.seal_output(voting(), is_paced(), box_.output()); }
 
 // --- questions
 

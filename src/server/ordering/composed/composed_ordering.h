@@ -36,7 +36,10 @@ class ComposedOrdering final : public Ordering {
       const verify::Inbound& message) const override;
 
   bool submit(const verify::CheckedUpdate& update) override;
-  void receive(ServerId from, const verify::Inbound& message) override;
+  void receive(ServerId from, const verify::Inbound& message) override {
+    shared_.receive(from, message,
+                    [this](ServerId origin, const auto& in) { on_message(origin, in); });
+  }
   void on_timer(step::TimerName timer) override;
   void on_signing_result(const site::SigningResult& result) override;
   void on_fetched(const step::Fetched& fetched) override { executor_.on_fetched(fetched); }
@@ -46,6 +49,8 @@ class ComposedOrdering final : public Ordering {
     window_.rest(std::move(clients), std::move(liable));
   }
   void expect_rules(Rules rules) override { recovery_.expect_rules(rules); }
+  bool hand_over() override { return shared_.lead.hand_over(); }
+  void move_lead(const wire::LeadRequest& request) override { shared_.lead.on_request(request); }
   void finish_step() override;
   void seal_output() override;
 
@@ -70,12 +75,14 @@ class ComposedOrdering final : public Ordering {
  private:
   void on_agreement(ServerId from, const verify::LocalAgreement& in);
   void on_site_data(ServerId from, const verify::SiteDataReceived& in);
+  void on_message(ServerId from, const verify::Inbound& message);
   void on_introduction(ServerId from, const verify::Introduced& in);
   void on_pace_message(ServerId from, const wire::PaceMessage& in);
   void on_vote(ServerId from, const verify::ExpiredTimer& in);
   void on_watch_timer();
   void follow_gate(const VotingGate::Actions& actions);
   void follow_last_leaders();
+  void follow_lead();
   void skip_convicted_leader();
   void follow_term();
   void follow_view();

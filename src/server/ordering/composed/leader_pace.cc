@@ -155,9 +155,9 @@ bool LeaderPace::finish_step(const Position& now) {
     timer_.start(period);
     beats_.stop_at(box_.now() + period);
   }
-  if (!now.local.changing && box_.ignores(box_.in_site(now.local.leader))) {
-    shared_.impatience.complain();
-  }
+  const bool is_unwanted =
+      box_.ignores(box_.in_site(now.local.leader)) || shared_.lead.wants_other_server();
+  if (!now.local.changing && is_unwanted) shared_.impatience.complain();
   // The others may have missed that this server agrees, and it would then stay alone.
   if (now.local.changing && shared_.impatience.agrees()) shared_.impatience.complain();
   return now.votes && !now.local.changing && shared_.impatience.should_leave();
@@ -169,7 +169,8 @@ void LeaderPace::follow_view(const Position& now) {
     const auto leader = static_cast<ServerIndex>(old % epoch_.servers_of(epoch_.self.site));
     const bool is_convict = box_.ignores(box_.in_site(leader));
     if (is_convict && shared_.impatience.agrees()) probe<"convicted local leader replaced">();
-    const bool was_slow = shared_.impatience.agrees() && !is_convict;
+    const bool was_slow = shared_.impatience.agrees() && !is_convict &&
+                          !shared_.lead.was_moved(epoch_.self.site, old);
     // A Byzantine server and one that has left the view are enough to make all agree.
     const auto is_high = [](const Debt& debt) { return debt.amount() > debt.budget() / 2; };
     if (was_slow && (is_high(usual_.debt) || is_high(throttled_.debt))) {

@@ -72,9 +72,9 @@ void LeaderSitePace::finish_step() {
       shared_.slow_holders.count(wire::ROLE_LEADER_SITE, site);
     }
     debt_.on_replaced(was_slow);
-    excused_at_ = charged_until_ = box_.now();
+    excused_at_ = charged_until_ = next_vote_at_ = box_.now();
   }
-  vote_against_convict();
+  vote_against_unwanted();
   if (timer_.is_running() || !is_judged()) return;
   if (!router_.has_forwarded() && machine_.pending_updates().empty()) return;
   const bool is_calm = debt_.is_impatient() || !usual_allowance();
@@ -138,10 +138,11 @@ bool LeaderSitePace::has_overdue_late_update(Duration overdue_if_before) {
 }
 
 // The vote is repeated until the site suspects the leader site, and names the view.
-void LeaderSitePace::vote_against_convict() {
-  if (!shared_.convicts.is_site_convicted(machine_.leader_site()) || !shared_.gate.voting()) return;
+void LeaderSitePace::vote_against_unwanted() {
+  const bool is_convict = shared_.convicts.is_site_convicted(machine_.leader_site());
+  if ((!is_convict && !shared_.lead.wants_other_site()) || !shared_.gate.voting()) return;
   if (!machine_.wide_agreement().slowness_vote() || box_.now() < next_vote_at_) return;
-  probe<"vote against a convicted leader site">();
+  if (is_convict) probe<"vote against a convicted leader site">();
   next_vote_at_ = box_.now() + kLookAtStalledLeaderSiteEvery;
   vote();
 }

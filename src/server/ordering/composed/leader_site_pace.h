@@ -1,5 +1,5 @@
 // LeaderSitePace times the updates that wait for another site to order them, and votes to suspect a
-// leader site that is convicted, or whose debt has reached its budget
+// leader site that is convicted or unwanted, or whose debt has reached its budget
 // (docs/protocols/pace.md#the-leader-site). All times are real. It is not thread-safe.
 #pragma once
 
@@ -40,7 +40,7 @@ class LeaderSitePace {
   std::optional<Duration> usual_allowance() const;
   void follow_load();
   bool has_overdue_late_update(Duration overdue_if_before);
-  void vote_against_convict();
+  void vote_against_unwanted();
   void vote();
 
   const EpochConfig& epoch_;
@@ -57,7 +57,7 @@ class LeaderSitePace {
   Duration looked_at_{0};
   Duration excused_at_{0};  // All waits began anew then.
   Duration charged_until_{0};
-  Duration next_vote_at_{0};  // against a convict
+  Duration next_vote_at_{0};  // against an unwanted site
   std::uint64_t executed_updates_ = 0;
   std::map<site::UpdateKey, Duration> late_since_;
 };

@@ -43,7 +43,7 @@ void LinkPace::finish_step(bool is_current) {
   const Duration grace = kBeatsOfForwarder * shared_.beats.length_with_signing();
   for (auto& [site, link] : links_) {
     follow_pair(site, link);
-    if (shared_.gate.voting()) vote_against_convict(site, link);
+    if (shared_.gate.voting()) vote_against_unwanted(site, link);
     const site::blink::Link& state = machine_.links().at(site);
     if (!is_current || state.silent() || machine_.memory().closed(site)) {
       link.schedule = LinkSchedule(epoch_.cluster, site);
@@ -167,13 +167,19 @@ void LinkPace::vote_if_slow(SiteId site, Outgoing& link) {
   if (vote(site, link) && is_benign) votes_.on_timer(site::kLinkTimer | site);
 }
 
-void LinkPace::vote_against_convict(SiteId site, Outgoing& link) {
+void LinkPace::vote_against_unwanted(SiteId site, Outgoing& link) {
   const auto pair =
       site::blink::virtual_link(epoch_.site(), epoch_.cluster.sites[site], link.replaced);
   if (shared_.convicts.is_convicted(box_.in_site(pair.forwarder))) {
     if (vote(site, link)) probe<"vote against a convicted forwarder">();
   } else if (shared_.convicts.is_convicted({site, pair.peer})) {
     if (vote(site, link)) probe<"vote against a convicted peer of a link">();
+  } else if (shared_.conditions.leaving().contains(box_.in_site(pair.forwarder))) {
+    const bool is_benign = site::blink::benign(epoch_.site(), epoch_.cluster.sites[site]);
+    const bool would_keep_role = is_benign && pair.forwarder == epoch_.self.server;
+    if (!would_keep_role && vote(site, link) && is_benign) votes_.on_timer(site::kLinkTimer | site);
+  } else if (shared_.conditions.leaving().contains({site, pair.peer})) {
+    if (vote(site, link)) probe<"vote against a link whose peer is leaving">();
   }
 }
 

@@ -57,7 +57,7 @@ class LinkPace {
   void follow_pair(SiteId site, Outgoing& link);
   void ask(SiteId site, Outgoing& link);
   void vote_if_slow(SiteId site, Outgoing& link);
-  void vote_against_convict(SiteId site, Outgoing& link);
+  void vote_against_unwanted(SiteId site, Outgoing& link);
   bool vote(SiteId site, Outgoing& link);  // It returns false if no vote is due.
   bool abstains(SiteId site, Outgoing& link) const;
   // Returns the debt that enough witnesses confirm.

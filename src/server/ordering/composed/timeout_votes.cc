@@ -32,7 +32,10 @@ void vote_for_expiry(const wire::TimerExpired& vote, step::Outbox& box) {
 
 void TimeoutVotes::arm(const site::LmTimerArm& arm) {
   std::vector<step::TimerChange>& timers = box_.output().timers;
-  if (arm.timer == site::kRenewalPhaseTimer) *epoch_.since_renewal = Duration(0);
+  if (arm.timer == site::kRenewalPhaseTimer) {
+    const bool stays_due = machine_.key_refresh().has_yielded();
+    *epoch_.since_renewal = stays_due ? epoch_.cluster.crypto.refresh_interval : Duration(0);
+  }
   if (arm.after) {
     timers.push_back({host_timer(arm.timer), first_wait(arm)});
     generations_[arm.timer] = arm.generation;

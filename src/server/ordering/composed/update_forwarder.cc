@@ -232,12 +232,17 @@ void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
                              const std::function<bool(const site::UpdateKey&)>& is_ordered_here) {
   for (Bytes& update : handed_over) gathered_.push_back(std::move(update));
   for (auto& [key, one] : kept_) {
+    // A lead that is moved can change before the client has asked a second server.
+    const bool may_be_only_here = order_.rules().has(Feature::kMovableLead) &&
+                                  one.age < epoch_.cluster.timeouts.client_retry &&
+                                  one.update.encoded.size() < wire::kBulkBytes;
     one.age = one.sent = Duration(0);
     one.rerouted = false;
     one.late = is_ordered_here(key);
     // One server sends the update, so that one copy crosses the wide area. It is the one that the
     // client usually asks first. If it fails or lacks the update, the update becomes late again.
-    if (key.session % epoch_.site().servers.size() != epoch_.self.server) continue;
+    const bool is_usual = key.session % epoch_.site().servers.size() == epoch_.self.server;
+    if (!is_usual && !may_be_only_here) continue;
     one.shift = shift_of(key.client);
     gathered_.push_back(one.update.encoded);
   }

@@ -94,9 +94,14 @@ void Beats::echo() {
     question_ = Question{box_.now(), box_.now(), {epoch_.self.server}};
   }
   question_->repeated = box_.now();
+  box_.send(box_.others(), wire::KIND_PACE, make_echo(echo_id(epoch_, echoes_)));
+}
+
+wire::PaceMessage Beats::make_echo(std::uint64_t id) const {
   wire::PaceMessage message;
-  message.mutable_echo()->set_id(echo_id(epoch_, echoes_));
-  box_.send(box_.others(), wire::KIND_PACE, message);
+  message.mutable_echo()->set_id(id);
+  if (condition_) *message.mutable_echo()->mutable_condition() = *condition_;
+  return message;
 }
 
 void Beats::on_ordered(std::size_t events) {
@@ -120,6 +125,7 @@ void Beats::answer(ServerId to, const wire::Echo& echo) {
   answer.set_id(echo.id());
   answer.set_sync_us(capped_microseconds(own_sync()));
   answer.set_beat_us(capped_microseconds(length_with_signing()));
+  if (condition_) *answer.mutable_condition() = *condition_;
   box_.send({to}, wire::KIND_PACE, message);
 }
 

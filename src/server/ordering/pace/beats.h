@@ -46,6 +46,8 @@ class Beats {
   Duration length() const { return length_; }
   // Work that includes a signature of the site is measured in this longer beat.
   Duration length_with_signing() const { return std::max(length_, 2 * share_times_.median()); }
+  // This server's own disk or processor needs so long, whatever its peers do.
+  Duration own_work() const { return std::max(own_sync(), 2 * share_times_.median()); }
   // These convert a span on this clock into real time and back, at the present length.
   Duration to_real(Duration span) const { return span * length_.count() / kBeat.count(); }
   Duration from_real(Duration time) const { return time * kBeat.count() / length_.count(); }
@@ -62,6 +64,9 @@ class Beats {
   // The site has ordered so many new events in one batch. This includes keep_fresh().
   void on_ordered(std::size_t events);
 
+  // Echoes and their answers carry this from now on.
+  void set_condition(const wire::Condition& condition) { condition_ = condition; }
+  wire::PaceMessage make_echo(std::uint64_t id) const;
   void answer(ServerId to, const wire::Echo& echo);
   void on_answer(ServerIndex from, const wire::EchoAnswer& answer);
   // Times the step's disk sync and its share of a signature. The owner calls it after everything
@@ -112,6 +117,7 @@ class Beats {
   Duration counted_at_{0};
   std::optional<Duration> stops_at_;
 
+  std::optional<wire::Condition> condition_;
   std::uint64_t echoes_ = 0;
   bool is_echo_planned_ = false;
   std::optional<Question> question_;

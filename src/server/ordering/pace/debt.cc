@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/backoff.h"
+
 namespace steward::ordering {
 namespace {
 
@@ -10,8 +12,8 @@ constexpr Duration kQuietForHalving = std::chrono::minutes(10);
 }  // namespace
 
 Duration Debt::budget() const {
-  const Duration doubled = terms_.budget * (std::int64_t{1} << (replacements_ / terms_.holders));
-  return std::min(doubled, std::max(terms_.largest_budget, terms_.budget));
+  return doubled(terms_.budget, replacements_ / terms_.holders,
+                 std::max(terms_.largest_budget, terms_.budget));
 }
 
 void Debt::pass(Duration time, Duration overdue) {

@@ -1,6 +1,5 @@
 #include "server/ordering/pace/impatience.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "common/probe.h"
@@ -44,12 +43,13 @@ void Impatience::agree_from_later_view(ServerIndex asker, View view) {
   send(view, true);
 }
 
-bool Impatience::has_enough_complaints() const {
-  const auto complains = [this](const auto& entry) {
-    const Heard& one = entry.second;
-    return one.view == view_ && (one.agrees || box_.now() - one.at < kComplaintLasts);
-  };
-  return std::cmp_greater_equal(std::ranges::count_if(heard_, complains), quorums_.complainants());
+Complaints Impatience::complaints() const {
+  Complaints said(quorums_);
+  for (const auto& [peer, one] : heard_) {
+    if (one.view != view_ || (!one.agrees && box_.now() - one.at >= kComplaintLasts)) continue;
+    said.add(peer, one.agrees ? Complaints::kAgrees : Complaints::kComplains, view_ + 1);
+  }
+  return said;
 }
 
 // A server that agrees repeats that whenever it hears a complaint, which repairs lost messages.
@@ -69,14 +69,6 @@ void Impatience::send(View view, bool agrees) {
   message.mutable_impatient()->set_view(view);
   message.mutable_impatient()->set_agrees(agrees);
   box_.send(box_.others(), wire::KIND_PACE, message);
-}
-
-bool Impatience::should_leave() const {
-  const auto agrees = [this](const auto& entry) {
-    return entry.second.view == view_ && entry.second.agrees;
-  };
-  return agrees_ &&
-         std::cmp_greater_equal(std::ranges::count_if(heard_, agrees), quorums_.quorum());
 }
 
 }  // namespace steward::ordering

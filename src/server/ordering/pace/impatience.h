@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 
+#include "common/complaints.h"
 #include "common/ids.h"
 #include "common/quorum.h"
 #include "common/time.h"
@@ -31,7 +32,7 @@ class Impatience {
   // Enough servers have complained of this view's leader.
   bool agrees() const { return agrees_; }
   // A quorum agrees, so all correct servers will.
-  bool should_leave() const;
+  bool should_leave() const { return agrees_ && complaints().to_leave_for() > view_; }
 
  private:
   struct Heard {
@@ -40,7 +41,8 @@ class Impatience {
     Duration at{0};
   };
 
-  bool has_enough_complaints() const;
+  Complaints complaints() const;
+  bool has_enough_complaints() const { return complaints().to_agree_on() > view_; }
   void speak();
   void agree_from_later_view(ServerIndex asker, View view);
   void send(View view, bool agrees);

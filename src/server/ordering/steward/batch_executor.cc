@@ -20,6 +20,10 @@ hierarchy::SiteWordPtr checkpoint_in(const wire::StableCheckpoint& certificate) 
   return hierarchy::read_certificate(certificate.proofs(0), nullptr);
 }
 
+hierarchy::Progressed progress_of_order(const step::OrderState& order, bool served) {
+  return {order.updates(), served, order.rules().has(Feature::kHearingChecks)};
+}
+
 }  // namespace
 
 wire::StableCheckpoint certificate_of(const hierarchy::SiteWord& checkpoint) {
@@ -68,7 +72,7 @@ void BatchExecutor::replay() {
 }
 
 void BatchExecutor::resume() {
-  step(hierarchy::Progressed{state_.order.updates()});
+  step(progress_of_order(state_.order, false));
   const auto newest = state_.checkpoints.newest();
   if (newest && newest->first > core_->progress().stable) {
     step(hierarchy::CheckpointTaken{newest->first, newest->second});
@@ -164,7 +168,7 @@ void BatchExecutor::execute(const std::vector<agreement::Commit>& commits) {
     }
   }
   if (!replaying_ && (state_.order.updates() > updates_before || served)) {
-    unreported_.emplace_back(hierarchy::Progressed{state_.order.updates(), served});
+    unreported_.emplace_back(progress_of_order(state_.order, served));
   }
 }
 
@@ -198,7 +202,7 @@ void BatchExecutor::on_fetched(const step::Fetched& fetched) {
   STEWARD_CHECK(loaded && state_.order.executed() == fetched.certificate->sequence());
   parts_.pool.forget_settled();
   report_installed(*fetched.certificate);
-  step(hierarchy::Progressed{state_.order.updates()});
+  step(progress_of_order(state_.order, false));
 }
 
 void BatchExecutor::report_installed(const wire::StableCheckpoint& certificate) {

@@ -171,7 +171,8 @@ void GlobalRenewalDriver::follow_timer() {
   const site::KeyRenewal& renewal = renewals_.own();
   const std::uint64_t attempts = renewal.completed() + renewal.abandoned();
   if (std::exchange(attempts_, attempts) != attempts || !is_idle() || renewal.paused()) {
-    *epoch_.since_renewal = Duration(0);
+    *epoch_.since_renewal =
+        renewal.has_yielded() ? epoch_.cluster.crypto.refresh_interval : Duration(0);
   }
   const bool is_needed = !is_idle() || epoch_.cluster.crypto.refresh_interval > Duration(0);
   const Duration wait = is_idle() ? kIntervalTick : epoch_.cluster.timeouts.link;

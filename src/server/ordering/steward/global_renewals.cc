@@ -82,12 +82,23 @@ bool GlobalRenewals::due(const site::UpdateKey& key) const {
 
 void GlobalRenewals::execute(const wire::Batch& batch) {
   if (!has_renewable_site_) return;
+  for (SiteId id = 0; id < sites_.size() && !may_begin(); ++id) yield_to_change(id);
   for (const Bytes& item : batch.items) {
     const auto key = site::update_key(item);
     const auto from = key ? sender_of(*key) : std::nullopt;
     if (!from || !due(*key)) continue;
     if (const auto step = step_in(item)) execute_step(*from, *step);
   }
+}
+
+void GlobalRenewals::yield_to_change(SiteId id) {
+  Site& of_site = sites_[id];
+  of_site.renewal->set_rules(rules());
+  if (!of_site.renewal->yield_to_change()) return;
+  of_site.is_dirty = true;
+  has_own_changed_ = has_own_changed_ || id == epoch_.self.site;
+  conclude(id, nullptr);
+  for (wire::RenewalSender& sender : *of_site.page.mutable_senders()) sender.clear_malformed();
 }
 
 void GlobalRenewals::execute_step(ServerId from, const wire::RenewalStep& step) {

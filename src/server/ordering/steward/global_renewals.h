@@ -68,6 +68,7 @@ class GlobalRenewals final : public step::OrderState {
   Site initial_site(SiteId id) const;
   std::optional<ServerId> sender_of(const site::UpdateKey& key) const;
   std::uint64_t steps_of(ServerId server) const;
+  void yield_to_change(SiteId id);
   void execute_step(ServerId from, const wire::RenewalStep& step);
   site::Refusal on_message(ServerId from, const Bytes& encoded);
   site::Refusal on_command(SiteId id, const Bytes& encoded);

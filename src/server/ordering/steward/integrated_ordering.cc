@@ -113,7 +113,7 @@ bool IntegratedOrdering::submit(const verify::CheckedUpdate& update) {
   return pool_.knows(key_of(update));
 }
 
-void IntegratedOrdering::receive(ServerId from, const verify::Inbound& message) {
+void IntegratedOrdering::on_message(ServerId from, const verify::Inbound& message) {
   brake_.on_heard(from.site);
   const Overloaded take{
       [&](const verify::HierarchyMessage& in) { on_server_message(from, in); },
@@ -268,6 +268,7 @@ void IntegratedOrdering::finish_step() {
   // 2. Slowness or the end of a term can change the views. Waiting updates then move to their new
   // leader.
   follow_last_leaders();
+  follow_lead();
   follow_term();
   if (pool_.follow_leader(progress())) messages_.on_new_views();
 
@@ -309,6 +310,27 @@ void IntegratedOrdering::follow_last_leaders() {
   if (last_leaders_.skips_site() && !now.waits_for_global) {
     executor_.step(hierarchy::TimerFired{hierarchy::TimeOuts::kGlobal});
   }
+}
+
+// T3 gives the leader site the time to replace its representatives, which a silent one does not
+// use.
+void IntegratedOrdering::follow_lead() {
+  const hierarchy::Progress now = progress();
+  const bool votes = guard_.promises(now) == Promises::kAllowed;
+  Lead& lead = shared_.lead;
+  lead.follow({state_.order.rules(), now.view.local, now.view.global, now.aru, votes,
+               !catch_up_.is_active(), work_expected_});
+  const auto unwanted = lead.wants_other_site() ? std::optional(now.view.global) : std::nullopt;
+  if (std::exchange(unwanted_view_, unwanted) != unwanted) {
+    executor_.step(hierarchy::SiteTermOver{unwanted.has_value()});
+  }
+  const Duration silence = lead.silence_of_leader_site();
+  if (silence == Duration(0) || now.waits_for_global) return;
+  if (silence <
+      wide_view_change(epoch_.cluster) + transit_.times().across(transit_.expected_bytes()))
+    return;
+  probe<"silent leader site is given up early">();
+  executor_.step(hierarchy::TimerFired{hierarchy::TimeOuts::kGlobal});
 }
 
 bool IntegratedOrdering::skips_leaders() const {
@@ -416,9 +438,7 @@ void IntegratedOrdering::expect_work() {
 }
 
 void IntegratedOrdering::seal_output() {
-  gate_.seal_output(guard_.promises(progress()) == Promises::kAllowed);
-  if (is_paced()) shared_.beats.time_work();
-  transit_.finish(box_.output());
+  shared_.seal_output(guard_.promises(progress()) == Promises::kAllowed, is_paced(), box_.output());
   if (progress().leader == epoch_.self) brake_.on_sent(box_.output().sends);
 }
 

@@ -30,7 +30,10 @@ class IntegratedOrdering final : public Ordering {
       const verify::Inbound& message) const override;
 
   bool submit(const verify::CheckedUpdate& update) override;
-  void receive(ServerId from, const verify::Inbound& message) override;
+  void receive(ServerId from, const verify::Inbound& message) override {
+    shared_.receive(from, message,
+                    [this](ServerId origin, const auto& in) { on_message(origin, in); });
+  }
   void on_timer(step::TimerName timer) override;
   void on_signing_result(const site::SigningResult& result) override;
   void on_fetched(const step::Fetched& fetched) override { executor_.on_fetched(fetched); }
@@ -41,6 +44,8 @@ class IntegratedOrdering final : public Ordering {
     window_.rest(std::move(clients), std::move(liable));
   }
   void expect_rules(Rules rules) override { guard_.expect_rules(rules); }
+  bool hand_over() override { return shared_.lead.hand_over(); }
+  void move_lead(const wire::LeadRequest& request) override { shared_.lead.on_request(request); }
   void finish_step() override;
   void seal_output() override;
 
@@ -65,11 +70,13 @@ class IntegratedOrdering final : public Ordering {
   void on_forwarded(ServerId from, const verify::ForwardedUpdates& in);
   void on_server_message(ServerId from, const verify::HierarchyMessage& in);
   void on_site_message(ServerId from, const verify::SiteWordReceived& in);
+  void on_message(ServerId from, const verify::Inbound& message);
   void on_introduction(ServerId from, const verify::Introduced& in);
   void on_core_timer(step::TimerName timer);
   bool is_current(ServerId from, const std::optional<wire::Life>& life);
   void follow_gate(const VotingGate::Actions& actions);
   void follow_last_leaders();
+  void follow_lead();
   bool skips_leaders() const;
   bool has_term_expired();
   void follow_term();
@@ -112,6 +119,7 @@ class IntegratedOrdering final : public Ordering {
   // As the core was last told:
   bool work_expected_ = false;
   bool is_term_over_ = false;
+  std::optional<View> unwanted_view_;
 };
 
 }  // namespace steward::ordering

@@ -92,6 +92,7 @@ void RepresentativePace::on_site_view(SiteId site, View view) {
   OtherSite& other = found->second;
   other.view = view;
   other.account.debt.on_replaced(other.account.debt.is_impatient());
+  if (shared_.lead.was_moved(site, view - 1)) return;
   const Duration now = box_.now();
   if (now - other.answers_since.value_or(now) < epoch_.cluster.timeouts.view_change) return;
   if (now - std::exchange(other.replaced_at, now) > kReplacementCountsFor) other.replacements = 0;
@@ -291,8 +292,10 @@ void RepresentativePace::follow_views(const Position& now) {
   shared_.impatience.follow(views_.local, now.votes);
   if (old == views_ && is_same_leader) return;
   const auto server = static_cast<ServerIndex>(old.local % epoch_.servers_of(epoch_.self.site));
-  const bool was_slow = has_agreed && !box_.ignores(box_.in_site(server));
-  if (has_agreed && !was_slow) probe<"convicted representative replaced">();
+  const bool is_convict = box_.ignores(box_.in_site(server));
+  const bool was_slow =
+      has_agreed && !is_convict && !shared_.lead.was_moved(epoch_.self.site, old.local);
+  if (has_agreed && is_convict) probe<"convicted representative replaced">();
   if (was_slow) {
     probe<"slow representative replaced">();
     shared_.slow_holders.count(wire::ROLE_LEADER, epoch_.self.site, server);
@@ -327,7 +330,9 @@ bool RepresentativePace::finish_step(const Position& now) {
   const bool is_same_view = views_.local == now.core.view.local;
   follow_views(now);
   follow_deliveries(now.core.aru);
-  if (box_.ignores(box_.in_site(now.core.representative))) complain();
+  if (box_.ignores(box_.in_site(now.core.representative)) || shared_.lead.wants_other_server()) {
+    complain();
+  }
   const bool has_complaints = box_.now() < complaints_end_;
   const bool is_timing = !waits_.empty() || !rounds_.empty() || undelivered_;
   if (!timer_.is_running() && is_timing) {

@@ -43,6 +43,7 @@ class ServerCatchUp {
   // Whether the backlog will bring the server up to date, so that it needs no newer state. One that
   // cannot execute as fast as batches come needs it all the same.
   bool suffices() const { return target_ == 0 && has_next() && behind() <= most_behind_; }
+  bool is_active() const { return target_ > 0 || kept_.has_value(); }
   void add_status(wire::StatusReply& reply) const;
 
  private:

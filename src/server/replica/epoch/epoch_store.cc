@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/features.h"
 #include "common/probe.h"
 #include "protocol/epochs/link_version.h"
 #include "server/replica/epoch/renumbering.h"
@@ -71,6 +72,39 @@ void pass_state_on(const step::layout::Stored& stored, Sequence start, storage::
   for (auto one = page; uses_snapshot && one != stored.pages.end(); ++one) {
     batch.puts.emplace_back(step::layout::passed_key(of_snapshot, one->first), one->second);
   }
+}
+
+bool has_same_voters(const epochs::Epoch& one, const epochs::Epoch& other) {
+  const auto servers = &crypto::SiteKeys::servers;
+  const auto bound = [](const SiteConfig& site) { return std::pair(site.protocol, site.faults); };
+  return one.config.site_faults == other.config.site_faults &&
+         one.config.wide == other.config.wide &&
+         std::ranges::equal(one.config.sites, other.config.sites, {}, bound, bound) &&
+         std::ranges::equal(one.keys->sites, other.keys->sites, {}, servers, servers);
+}
+
+// Those who freed the store from quarantine were still in its epoch. While the voters stay the
+// same, every later quorum includes one of them, so no vote of a later epoch is older than the
+// store.
+bool was_freed_by_same_voters(const step::layout::Stored& stored, const epochs::Chain& chain,
+                              std::uint32_t epoch) {
+  if (!stored.quarantine || stored.quarantine->reason() != wire::QUARANTINE_NONE ||
+      stored.quarantine->is_unconfirmed()) {
+    return false;
+  }
+  return std::all_of(chain.epochs().begin() + epoch + 1, chain.epochs().end(),
+                     [&](const epochs::EpochPtr& later) {
+                       return Rules(later->keys->rules).has(Feature::kAttestedCopies) &&
+                              later->config.epoch_recovery && !later->config.strict_recovery &&
+                              has_same_voters(*chain.epochs()[epoch], *later);
+                     });
+}
+
+bool is_vouched_for(const step::layout::Stored& stored, const epochs::Chain& chain,
+                    std::uint32_t epoch, bool is_copy) {
+  if (is_copy || !was_freed_by_same_voters(stored, chain, epoch)) return false;
+  probe<"store that has left quarantine counts as a witness">();
+  return true;
 }
 
 // A server that is sure of its memory starts as after a restart, and any other as on an empty disk.
@@ -161,7 +195,7 @@ Result<epochs::Chain> epoch_of_store(const storage::Store& store, epochs::Chain 
 }
 
 Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain known,
-                                         BytesView identity) {
+                                         BytesView identity, bool is_copy) {
   const auto epoch = stored_epoch(store);
   if (!epoch) return epoch.error();
   const auto links = take_stored_links(store, UINT32_MAX, known);
@@ -189,7 +223,8 @@ Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain kn
       pass_state_on(*stored, newest.initial_state().position(), batch);
     }
     const bool has_witnessed = has_link_of(known, *witnessed);
-    pass_doubts_on(*stored, has_witnessed, batch);
+    pass_doubts_on(*stored, has_witnessed || is_vouched_for(*stored, known, *epoch, is_copy),
+                   batch);
     pass_quarantine_on(*stored, has_witnessed, known.epochs()[*epoch]->config, newest.config,
                        batch);
     Bytes number;

@@ -27,7 +27,8 @@ Result<epochs::Chain> epoch_of_store(const storage::Store& store, epochs::Chain 
 
 // Returns the longer of `known` and the store's chain. If the server with this identity key is a
 // member of its last epoch, the store then belongs to that epoch. It takes one synced write.
+// `is_copy` is the operator's declaration, which the store may not have recorded yet.
 Result<epochs::Chain> enter_newest_epoch(storage::Store& store, epochs::Chain known,
-                                         BytesView identity);
+                                         BytesView identity, bool is_copy = false);
 
 }  // namespace steward::replica

@@ -121,6 +121,27 @@ TEST_F(EpochStore, StaysInDoubtUntilItHasWitnessedAChangeThatCameIntoForce) {
   EXPECT_TRUE(stored().own_life);
 }
 
+TEST(FreedStore, CountsAsAWitnessWhileTheVotersStayTheSame) {
+  epochs::ChangingCluster cluster(3);
+  const auto is_sure = [&cluster](bool is_copy) {
+    storage::testing::MemoryStore store;
+    storage::WriteBatch batch;
+    step::layout::put_own_life({}, batch);
+    step::layout::put_quarantine(wire::Quarantine(), batch);
+    EXPECT_TRUE(store.write(batch, true));
+    EXPECT_TRUE(
+        StartConditions(is_copy).enter(store, cluster.chain(), cluster.now().member({0, 0}).key));
+    return !step::layout::load(store).value().is_blank();
+  };
+  epochs::Draft draft(cluster.now());
+  draft.config().epoch_recovery = true;
+  ASSERT_TRUE(cluster.bring_into_force(draft.finish(epochs::ChangingCluster::site_key).value()));
+  EXPECT_TRUE(is_sure(false));
+  EXPECT_FALSE(is_sure(true));
+  ASSERT_TRUE(cluster.bring_into_force(cluster.with_replaced({1, 1})));
+  EXPECT_FALSE(is_sure(false));
+}
+
 TEST_F(EpochStore, ARestoreIsDeclaredUntilAServerHasStarted) {
   StartConditions conditions(/*is_restored=*/true);
   Server::Options options;

@@ -67,7 +67,7 @@ step::Output Outsider::step(Input input, Duration /*now*/) {
           on_reply(*source, in.reply);
       },
       [&](TimerFired& in) { on_timer(step::TimerName::of(in.timer).timer_class); },
-      [](auto& /*other*/) {}};
+      [&](Leaving&) { box_.output().has_handed_over = true; }, [](auto& /*other*/) {}};
   std::visit(take, input);
   return finish_step();
 }

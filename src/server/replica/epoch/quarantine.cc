@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/probe.h"
+#include "server/ordering/counters.h"
 #include "server/ordering/operator_commands.h"
 #include "server/ordering/recovery/epoch_recovery.h"
 
@@ -35,12 +36,16 @@ bool Quarantine::open(const step::layout::Stored& stored, bool restored,
   memory_ = std::move(memory);
   is_stored_ = stored.quarantine.has_value();
   is_blank_ = stored.is_blank();
+  has_run_ = stored.own_life && stored.own_life->life().incarnation() > 0;
   if (!is_enabled()) return restored;
   if (is_stored_) record_ = *stored.quarantine;
   if (!is_stored_ && is_blank_) record_.set_reason(wire::QUARANTINE_EMPTY);
   if (restored && (!memory_->has_noted_restore || !is_stored_)) {
+    // A copy of a contradicted store is known to be incomplete, so nobody may attest it.
+    const bool is_refuted = has_run_ && record_.reason() == wire::QUARANTINE_CONTRADICTED &&
+                            Rules(epoch_.keys->rules).has(Feature::kAttestedCopies);
     record_.Clear();
-    record_.set_reason(wire::QUARANTINE_RESTORED);
+    record_.set_reason(is_refuted ? wire::QUARANTINE_CONTRADICTED : wire::QUARANTINE_RESTORED);
   }
   const bool is_copy = restored || record_.reason() == wire::QUARANTINE_RESTORED;
   if (record_.free_from() > 0 && record_.free_from() <= exchange_.chain().current().number) {
@@ -129,6 +134,7 @@ void Quarantine::on_answer(ServerId from, const wire::QuarantineAnswer& answer) 
 }
 
 bool Quarantine::takes(const verify::ClientInbound& message) const {
+  if (std::holds_alternative<verify::CopiesAttested>(message)) return true;
   const auto* statement = std::get_if<verify::DeclaredGone>(&message);
   return holds() && statement != nullptr && !statement->request.has_server();
 }
@@ -137,6 +143,27 @@ void Quarantine::declare_gone(const verify::DeclaredGone& statement, ordering::O
   if (!ordering::declare_gone(statement, epoch_, ordering, box_) || !holds()) return;
   gone_.insert(statement.request.site());
   review();
+}
+
+// A copy from an earlier epoch has lost its log on entering this one, and is most likely outdated.
+bool Quarantine::can_be_attested() const {
+  return record_.reason() == wire::QUARANTINE_RESTORED && has_run_ &&
+         Rules(epoch_.keys->rules).has(Feature::kAttestedCopies);
+}
+
+// The ordering still takes the store for a copy, and checks it against its peers and other sites.
+void Quarantine::attest(const verify::CopiesAttested& statement) {
+  if (!can_be_attested() || std::ranges::count(statement.request.runs(), epoch_.nonce) == 0) {
+    return box_.count(ordering::counters::kStaleStatement);
+  }
+  if (!attesting_operators_.insert(statement.client).second) return;
+  box_.output().orders.push_back("statement of " + to_hex(statement.client) +
+                                 ": this copy of the store is complete");
+  if (attesting_operators_.size() < epoch_.keys->operators_needed) return;
+  probe<"operators end the quarantine of a complete copy">();
+  record_.Clear();
+  record_.set_is_unconfirmed(true);
+  store();
 }
 
 // --- what the answers allow
@@ -225,6 +252,9 @@ void Quarantine::add_status(wire::StatusReply& reply) const {
   const bool needs_readmission = !is_blank_ || is_site_known();
   *reply.mutable_quarantine() = record_;
   reply.mutable_quarantine()->set_needs_readmission(needs_readmission);
+  if (can_be_attested()) reply.mutable_quarantine()->set_run(epoch_.nonce);
+  reply.mutable_quarantine()->set_attestations(
+      static_cast<std::uint32_t>(attesting_operators_.size()));
   reply.set_silent(why_silent(record_.reason()));
   reply.clear_wait();
   // Until enough sites have answered, no new epoch frees the server, and `steward gone` has to.

@@ -1,7 +1,8 @@
 // Under `recovery = "epoch"`, Quarantine keeps a server whose store is empty or restored from
 // starting its ordering (docs/protocols/state-loss.md#quarantine). The server may start when its
-// site is intact without it, or when its site can have promised nothing in this epoch. Quarantine
-// also answers the same question for other servers, and stops a server whose site is contradicted.
+// site is intact without it, when its site can have promised nothing in this epoch, or when the
+// operators attest that its copy is complete. Quarantine also answers the same question for other
+// servers, and stops a server whose site is contradicted.
 //
 // Servers and trusted nodes both have one. It is not thread-safe.
 #pragma once
@@ -35,6 +36,8 @@ class Quarantine {
             std::shared_ptr<ProcessMemory> memory);
   void start();
   bool holds() const { return record_.reason() != wire::QUARANTINE_NONE; }
+  // Whether it holds a store on which the ordering has run in this epoch.
+  bool holds_used_store() const { return holds() && has_run_; }
 
   // Returns whether the message was one of its own. `running` is null until the ordering has
   // started, and `has_ended` says whether this server has executed the epoch's final batch.
@@ -45,6 +48,8 @@ class Quarantine {
   bool takes(const verify::ClientInbound& message) const;
   // The ordering gets the statement too, because it waits for the same sites after its start.
   void declare_gone(const verify::DeclaredGone& statement, ordering::Ordering& ordering);
+  // The quarantine of a copy ends when as many operators have attested as a change needs.
+  void attest(const verify::CopiesAttested& statement);
   // If the site has lost state, nothing of this step leaves, and the server opens its store again.
   void finish_step(const ordering::Ordering& running);
 
@@ -59,6 +64,7 @@ class Quarantine {
   };
 
   bool is_enabled() const;
+  bool can_be_attested() const;
   void store();
   void answer(ServerId to, std::uint64_t nonce, const ordering::Ordering* running, bool has_ended);
   void on_answer(ServerId from, const wire::QuarantineAnswer& answer);
@@ -80,9 +86,11 @@ class Quarantine {
   bool is_stored_ = false;  // The store has a record, which may be another one.
   bool is_unsaved_ = false;
   bool is_blank_ = false;
+  bool has_run_ = false;
   std::uint32_t rounds_ = 0;
   std::map<ServerId, Witness> witnesses_;
   std::set<SiteId> gone_;
+  std::set<Bytes> attesting_operators_;
 };
 
 }  // namespace steward::replica

@@ -333,5 +333,74 @@ TEST_F(QuarantineTest, ARunningServerAnswersWhatItsOrderingKnows) {
   EXPECT_FALSE(answer_to({0, 1}, &ordering_).is_intact());
 }
 
+// --- complete copies
+
+class AttestedCopy : public QuarantineTest {
+ protected:
+  void restore_used_store() {
+    wire::OwnLife own;
+    own.mutable_life()->set_incarnation(1);
+    storage::WriteBatch batch;
+    step::layout::put_own_life(own, batch);
+    (void)store_.write(batch, true);
+    start(true);
+  }
+  void attest(const Bytes& client, std::uint64_t nonce_offset = 0) {
+    auto keys = std::make_shared<crypto::KeyDirectory>(*epoch_.keys);
+    keys->operators_needed = 2;
+    keys->rules = rules_;
+    epoch_.keys = keys;
+    verify::CopiesAttested statement{{}, client};
+    statement.request.add_runs(epoch_.nonce - nonce_offset);
+    quarantine_->attest(statement);
+  }
+  bool stays_despite_both() {
+    attest("alice");
+    attest("bob");
+    return holds();
+  }
+
+  std::uint32_t rules_ = kNewestRules;
+};
+
+TEST_F(AttestedCopy, NeedsTheRequiredOperatorsInThisRun) {
+  restore_used_store();
+  attest("bob");
+  start();
+  attest("bob", 1);
+  attest("alice");
+  attest("alice");
+  EXPECT_EQ(status().quarantine().attestations(), 1U);
+  attest("bob");
+  EXPECT_FALSE(holds());
+  EXPECT_FALSE(answer_to({0, 1}, &ordering_).is_intact()) << "it has not voted yet";
+  start();
+  EXPECT_FALSE(holds());
+  start(true);
+  EXPECT_TRUE(holds());
+}
+
+TEST_F(AttestedCopy, IsNeitherEmptyNorFromAnEarlierEpochNorContradicted) {
+  start(true);
+  EXPECT_TRUE(stays_despite_both());
+  leave_trace_of_a_run();
+  start(true);
+  EXPECT_TRUE(stays_despite_both());
+  restore_used_store();
+  EXPECT_FALSE(stays_despite_both());
+  ordering_.known_loss = ordering::Ordering::Memory::kSiteHasLostState;
+  quarantine_->finish_step(ordering_);
+  reopen();
+  EXPECT_TRUE(stays_despite_both());
+  start(true);
+  EXPECT_TRUE(stays_despite_both()) << "a copy of it is no better";
+}
+
+TEST_F(AttestedCopy, StaysInVersion8) {
+  rules_ = 8;
+  restore_used_store();
+  EXPECT_TRUE(stays_despite_both());
+}
+
 }  // namespace
 }  // namespace steward::replica

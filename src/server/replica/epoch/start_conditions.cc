@@ -9,7 +9,7 @@ namespace steward::replica {
 
 Result<epochs::Chain> StartConditions::enter(storage::Store& store, epochs::Chain known,
                                              BytesView identity) {
-  auto chain = enter_newest_epoch(store, std::move(known), identity);
+  auto chain = enter_newest_epoch(store, std::move(known), identity, is_restored_ && !has_started_);
   if (!chain) return chain;
   is_strict_ = chain->current().config.strict_recovery;
   const bool is_first_run = !std::exchange(has_entered_, true);

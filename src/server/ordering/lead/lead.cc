@@ -1,0 +1,217 @@
+#include "server/ordering/lead/lead.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "common/probe.h"
+
+namespace steward::ordering {
+namespace {
+
+constexpr Duration kWishLasts = 5s;
+// The servers of all sites watch their links for so long after each batch.
+constexpr Duration kWatchAfterBatch = 1s;
+constexpr Duration kLookAtHandoverEvery = 25ms;
+constexpr Duration kRepeatDepartureAfter = 500ms;
+
+const wire::Condition* condition_in(const wire::PaceMessage& message) {
+  if (message.has_echo()) return &message.echo().condition();
+  if (message.has_echo_answer()) return &message.echo_answer().condition();
+  return message.has_condition() ? &message.condition() : nullptr;
+}
+
+}  // namespace
+
+Lead::Lead(const EpochConfig& epoch, Beats& beats, SiteEchoes& echoes, Conditions& conditions,
+           step::Outbox& box)
+    : epoch_(epoch),
+      beats_(beats),
+      echoes_(echoes),
+      conditions_(conditions),
+      box_(box),
+      fitness_(epoch, beats, echoes, conditions),
+      handover_timer_(step::TimerClass::kLeaving, box) {}
+
+ServerId Lead::local_leader() const {
+  return box_.in_site(static_cast<ServerIndex>(now_.local_view % epoch_.site().servers.size()));
+}
+
+SiteId Lead::leader_site() const {
+  return static_cast<SiteId>(now_.wide_view % epoch_.cluster.sites.size());
+}
+
+// --- inputs
+
+void Lead::on_message(ServerId from, const verify::Inbound& message) {
+  if (!is_enabled()) return;
+  if (const auto* pace = std::get_if<wire::PaceMessage>(&message)) {
+    if (const wire::Condition* said = condition_in(*pace)) conditions_.on_condition(from, *said);
+  }
+  if (from.site == epoch_.self.site) return;
+  echoes_.on_heard(from.site);
+  if (std::holds_alternative<verify::SiteDataReceived>(message) ||
+      std::holds_alternative<verify::SiteWordReceived>(message) ||
+      std::holds_alternative<verify::ForwardedUpdates>(message) ||
+      std::holds_alternative<verify::DetourAsked>(message)) {
+    had_role_at_ = box_.now();
+  }
+}
+
+void Lead::on_request(const wire::LeadRequest& request) {
+  if (!is_enabled()) return;
+  const Duration until = box_.now() + kWishLasts;
+  if (!request.has_server()) {
+    wide_wish_ = {request.site(), until};
+  } else if (request.site() == epoch_.self.site) {
+    local_wish_ = {request.server(), until};
+  }
+}
+
+bool Lead::Wish::opposes(std::uint32_t leader, Duration now) {
+  if (leader == holder) until = Duration(0);
+  if (now >= until) return false;
+  probe<"operator moves the lead">();
+  return true;
+}
+
+void Lead::on_round() {
+  if (is_ordering()) fitness_.on_round(box_.now());
+}
+
+// --- leaving
+
+bool Lead::hand_over() {
+  if (!is_enabled()) return false;
+  own_.set_is_leaving(true);
+  had_role_at_ = box_.now();
+  tell(true);
+  handover_timer_.start(kLookAtHandoverEvery);
+  return true;
+}
+
+// Another site needs a round trip and a local batch to turn to another server. A site that stops as
+// a whole has nobody to take its roles, and can only give up the lead among the sites.
+void Lead::on_handover_timer() {
+  handover_timer_.on_fired();
+  if (local_leader() == epoch_.self) had_role_at_ = box_.now();
+  const Duration quiet =
+      2 * (kLookAtHandoverEvery + echoes_.longest_round_trip()) + 8 * beats_.length_with_signing();
+  const bool is_done =
+      is_site_stopping() ? own_.resigns_before() == 0 : box_.now() - had_role_at_ >= quiet;
+  if (is_done) {
+    box_.output().has_handed_over = true;
+    return;
+  }
+  if (told_at_ < box_.now() - kRepeatDepartureAfter) tell(true);
+  handover_timer_.start(kLookAtHandoverEvery);
+}
+
+// Returns whether this site is stopping while a quorum of the others stays.
+bool Lead::can_others_replace_site() const {
+  if (!is_site_stopping()) return false;
+  const std::uint32_t silent = echoes_.is_fresh() ? echoes_.silent_sites() : 0;
+  std::uint32_t staying = 0;
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    if (!conditions_.is_stopping(site) && !has_site(silent, site)) ++staying;
+  }
+  return staying >= epoch_.cluster.quorums().quorum();
+}
+
+// --- the end of a step
+
+void Lead::follow(const Position& now) {
+  const Position before = std::exchange(now_, now);
+  if (!before.waits) progressed_in_ = now.wide_view;
+  if (!is_enabled() || box_.now() == Duration(0)) return;  // The first step has no time.
+  const bool has_progressed = now.executed > before.executed;
+  if (has_progressed) {
+    if (now.votes) ordering_until_ = box_.now() + kWatchAfterBatch;
+    progressed_in_ = now.wide_view;
+  }
+  if (has_progressed || !before.waits || now.wide_view != before.wide_view) {
+    waits_since_ = box_.now();
+  }
+  if (epoch_.cluster.sites.size() > 1) echoes_.watch(is_busy());
+
+  const bool is_leaving = conditions_.leaving().contains(local_leader()) && !is_site_stopping();
+  if (is_leaving) probe<"leader hands over before it stops">();
+  wants_other_server_ = local_wish_.opposes(local_leader().server, box_.now()) || is_leaving;
+  follow_condition();
+  wants_other_site_ = wide_wish_.opposes(leader_site(), box_.now()) || has_leader_site_resigned();
+}
+
+bool Lead::has_leader_site_resigned() const {
+  const auto resigns = [this](const wire::Condition& said) {
+    return said.resigns_before() == now_.wide_view + 1;
+  };
+  return epoch_.cluster.sites.size() > 1 &&
+         conditions_.count(leader_site(), resigns) >=
+             epoch_.cluster.sites[leader_site()].quorums().complainants();
+}
+
+void Lead::follow_condition() {
+  if (own_.resigns_before() > 0 && own_.resigns_before() <= now_.wide_view) {
+    probe<"leader site resigns">();
+    fitness_.on_resigned();
+  }
+  const bool resigns = leader_site() == epoch_.self.site &&
+                       (fitness_.is_unfit(box_.now()) || can_others_replace_site());
+  const View resigns_before = resigns ? now_.wide_view + 1 : 0;
+  const View moves_before = wants_other_server_ ? now_.local_view + 1 : own_.moves_before();
+  const bool is_news = resigns_before > own_.resigns_before() || moves_before > own_.moves_before();
+  own_.set_resigns_before(resigns_before);
+  own_.set_moves_before(moves_before);
+  own_.set_silent_sites(echoes_.silent_sites());
+  own_.set_keeps_up(now_.votes && now_.is_current && !own_.is_leaving() &&
+                    box_.now() < ordering_until_ + kWatchAfterBatch);
+  conditions_.on_condition(epoch_.self, own_);
+  beats_.set_condition(own_);
+  // The site may still take this server for one that has left.
+  if (is_news || (!told_at_ && now_.votes)) tell(is_news);
+}
+
+void Lead::tell(bool other_sites_too) {
+  told_at_ = box_.now();
+  wire::PaceMessage message;
+  *message.mutable_condition() = own_;
+  box_.send(other_sites_too ? epoch_.other_servers() : box_.others(), wire::KIND_PACE, message);
+}
+
+void Lead::watch_output() {
+  if (!echoes_.is_watching()) return;
+  const auto is_far = [this](ServerId to) { return to.site != epoch_.self.site; };
+  bool crosses = false;
+  for (const step::Outgoing& message : box_.output().sends) {
+    const bool is_of_site =
+        message.kind == wire::KIND_SITE_DATA || message.kind == wire::KIND_SITE_WORD;
+    if (!is_of_site && message.kind != wire::KIND_FORWARD) continue;
+    if (std::ranges::none_of(message.to, is_far)) continue;
+    crosses = true;
+    if (is_of_site) had_role_at_ = box_.now();
+  }
+  if (crosses) echoes_.keep_fresh();
+}
+
+// --- questions
+
+bool Lead::was_moved(SiteId site, View view) const {
+  const auto has_moved = [view](const wire::Condition& said) { return said.moves_before() > view; };
+  return conditions_.count(site, has_moved) >= epoch_.cluster.sites[site].quorums().one_correct();
+}
+
+// If no leader site has ordered anything in its turn, the network may only be slow.
+Duration Lead::silence_of_leader_site() const {
+  const bool is_first_rotation = now_.wide_view < progressed_in_ + epoch_.cluster.sites.size();
+  if (!now_.waits || !is_first_rotation || !has_site(echoes_.silent_sites(), leader_site())) {
+    return Duration(0);
+  }
+  return box_.now() - std::max(waits_since_, echoes_.heard_at(leader_site()));
+}
+
+void Lead::add_status(wire::PaceStatus& status) const {
+  status.set_is_site_unfit(fitness_.is_unfit(box_.now()));
+}
+
+}  // namespace steward::ordering
