@@ -123,7 +123,7 @@ constexpr bool may_take_detour(wire::Kind kind) {
 // The sender asks this server to pass a message on to a third site.
 struct DetourAsked {
   ServerId to;
-  Bytes header;  // This is the SignedHeader around the Detour. Its signature is not checked.
+  Bytes header;  // This is the SignedHeader around the Detour. Its signature holds.
 };
 // A server of a third site has signed this message for this server.
 struct Detoured {
