@@ -60,10 +60,11 @@ class AllSites(RestoredCase):
         refusal = self.cluster.ask("cluster revive", ATTESTATION, *absent, code=3)
         self.assertIn("too few servers wait", refusal["error"])
         self.assertIn("Epoch 1 is in force", self.follow_status(f"cluster revive {ATTESTATION}"))
+        self.cluster.wait_settled(1)
+        self.assertEqual(self.cluster.ask("cluster revive", ATTESTATION, "--dry-run")["epoch"], 2)
         self.check_that_it_counts(BOSTON, CHENNAI, 5)
         refusal = self.cluster.ask("cluster revive", code=3)
         self.assertIn("needs no revival", refusal["error"])
-        self.assertEqual(self.cluster.ask("cluster revive", ATTESTATION, "--dry-run")["epoch"], 2)
 
 
 class StewardProtocol(AllSites):
@@ -83,10 +84,23 @@ class TwoOperators(RestoredCase):
         self.check_that_it_counts(BOSTON, CHENNAI, 5)
 
 
+class OneCopyIsNotAttested(RestoredCase):
+    local = "paxos+trusted+single"
+
+    def test_its_peers_do_not_wait_for_it(self):
+        self.restore_all()
+        absent = ("--absent", "0.2", "--absent", "1.0")
+        self.assertEqual(self.cluster.ask("cluster revive", ATTESTATION, *absent)["state"], "in force")
+        self.check_that_it_counts(BOSTON, CHENNAI, 5)
+        refusal = self.cluster.ask("cluster revive", ATTESTATION, code=2)
+        self.assertIn("too few servers of site chennai answer", refusal["error"])
+
+
 class OneSiteIsEmpty(RestoredCase):
     def test_status_leads_through_the_steps(self):
         self.restore_all(empty=BOSTON)
-        self.cluster.ask("cluster revive", ATTESTATION, "--timeout", "1", code=5)
+        for _ in range(2):
+            self.cluster.ask("cluster revive", ATTESTATION, "--timeout", "1", code=5)
         self.follow_status("gone --site boston")
         self.follow_status("cluster readmit --site boston")
         self.check_that_it_counts(BOSTON, AMSTERDAM, 5)

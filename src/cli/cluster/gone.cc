@@ -1,3 +1,5 @@
+#include "cli/cluster/gone.h"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -7,7 +9,6 @@
 #include "cli/client/operator_client.h"
 #include "cli/client/witnesses.h"
 #include "cli/commands.h"
-#include "cli/status/readmission_status.h"
 #include "process/cluster_keys.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -32,7 +33,7 @@ class GoneCommand {
   GoneCommand(const GoneFlags& flags, const epochs::Epoch& epoch)
       : flags_(flags), epoch_(epoch), config_(epoch.config), is_site_(flags.server == kWholeSite) {}
 
-  Status run() const {
+  Result<std::string> run() const {
     wire::ClientMessage request;
     request.mutable_status_request()->set_id(1);
     const auto before = ask(all_servers(config_), request);
@@ -44,10 +45,11 @@ class GoneCommand {
     const std::set<ServerId> waiting = waiting_in(*before);
     if (waiting.empty()) {
       if (before->empty()) return Error{ErrorCode::kUnavailable, "no server answers"};
-      fmt::print("No server that answers is waiting for {}.\n", name());
-      return {};
+      return fmt::format("No server that answers is waiting for {}.", name());
     }
-    if (Status made = make_statement(*before, *request.mutable_gone_request()); !made) return made;
+    if (Status made = make_statement(*before, *request.mutable_gone_request()); !made) {
+      return made.error();
+    }
     const auto after = ask({waiting.begin(), waiting.end()}, request);
     if (!after) return after.error();
     std::set<ServerId> missed = waiting_in(*after);
@@ -59,9 +61,9 @@ class GoneCommand {
                                                 process::labels_of(epoch_, missed) +
                                                 ": run this command again"};
     }
-    fmt::print("{} no longer wait for {}. If it returns, start it on empty data directories.\n",
-               process::labels_of(epoch_, waiting), name());
-    return {};
+    return fmt::format(
+        "{} no longer wait for {}. If it returns, start it on empty data directories.",
+        process::labels_of(epoch_, waiting), name());
   }
 
  private:
@@ -83,7 +85,7 @@ class GoneCommand {
   bool is_running(const Statuses& statuses) const {
     if (!is_site_) {
       const auto status = statuses.find({flags_.site, flags_.server});
-      return status != statuses.end() && !cannot_answer_peers(status->second);
+      return status != statuses.end() && !status->second.quarantine().needs_readmission();
     }
     // A site that awaits its readmission does not answer the servers that wait after their start.
     const auto servers = std::ranges::count_if(statuses, [this](const auto& entry) {
@@ -159,12 +161,21 @@ Status find_gone(GoneFlags& flags, const epochs::Chain& chain) {
 int declare_gone(GoneFlags& flags) {
   const auto own = own_client(flags.connection);
   if (!own) return process::report(own.error());
-  Status status = find_gone(flags, (*own)->chain);
-  if (status) status = GoneCommand(flags, (*own)->chain.current()).run();
-  return status ? process::kExitOk : process::report(status.error());
+  if (Status found = find_gone(flags, (*own)->chain); !found) return process::report(found.error());
+  const auto said = GoneCommand(flags, (*own)->chain.current()).run();
+  if (!said) return process::report(said.error());
+  fmt::print("{}\n", *said);
+  return process::kExitOk;
 }
 
 }  // namespace
+
+Status declare_server_gone(const OperatorOptions& connection, const epochs::Epoch& epoch,
+                           ServerId server) {
+  const GoneFlags flags{connection, server.site, server.server, {}};
+  const auto said = GoneCommand(flags, epoch).run();
+  return said ? Status() : Status(said.error());
+}
 
 void add_gone(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<GoneFlags>();

@@ -7,6 +7,7 @@
 #include <set>
 #include <thread>
 
+#include "cli/cluster/gone.h"
 #include "cli/reconfigure/change.h"
 #include "cli/reconfigure/change_run.h"
 #include "cli/status/readmission_status.h"
@@ -27,6 +28,7 @@ struct RevivalFlags {
 
 Status attest_copies(const ChangeFlags& flags, const ChangeRun& run,
                      const std::set<ServerId>& copies) {
+  if (copies.empty()) return {};
   const epochs::Epoch& now = run.chain().current();
   wire::ClientMessage request;
   request.mutable_copies_request()->set_id(1);
@@ -49,16 +51,42 @@ Status attest_copies(const ChangeFlags& flags, const ChangeRun& run,
                   now.keys->operators_needed)};
 }
 
-Status await_revived_quorum(const ChangeFlags& flags, ChangeRun& run) {
+// An older copy stays in quarantine, where it does not answer the peers that wait after their
+// start. Their own copies are complete, so they need nothing from it.
+void end_waits_for(const std::set<ServerId>& absent, const ChangeFlags& flags,
+                   const ChangeRun& run) {
+  const epochs::Epoch& now = run.chain().current();
+  for (const auto& entry : run.statuses()) {
+    const ServerId id = entry.first;
+    const auto waits = [id](const auto& peer) {
+      return peer.first.site == id.site &&
+             std::ranges::count(peer.second.wait().servers(), id.server) > 0;
+    };
+    if (!absent.contains(id) || !entry.second.quarantine().needs_readmission() ||
+        now.config.sites[id.site].quorums().byzantine ||
+        std::ranges::none_of(run.statuses(), waits)) {
+      continue;
+    }
+    // After a failure, the next poll tries again.
+    if (declare_server_gone(flags.connection, now, id)) {
+      process::remark("the peers of {} no longer wait for it\n", now.member(id).label());
+    }
+  }
+}
+
+Status await_revived_quorum(const ChangeFlags& flags, const std::set<ServerId>& absent,
+                            ChangeRun& run) {
   const ClusterConfig& config = run.chain().current().config;
   const Duration patience =
       flags.timeout_s > 0 ? Duration(std::chrono::seconds(flags.timeout_s)) : kPatienceWithRevival;
-  const auto votes = [](const auto& entry) {
-    return entry.second.silent().empty() && entry.second.site_silence() == wire::SITE_VOTES;
+  const auto votes = [&absent](const auto& entry) {
+    return absent.contains(entry.first) ||
+           (entry.second.silent().empty() && entry.second.site_silence() == wire::SITE_VOTES);
   };
   const auto begun = ChangeRun::Clock::now();
   for (auto stopped_at = begun; stopped_at - begun < patience;
        std::this_thread::sleep_for(kRevivalPoll)) {
+    end_waits_for(absent, flags, run);
     // A server does not answer while it replays its log.
     if (!run.survey() || Reach(config, run.statuses()).able_sites().empty()) {
       stopped_at = ChangeRun::Clock::now();
@@ -68,43 +96,47 @@ Status await_revived_quorum(const ChangeFlags& flags, ChangeRun& run) {
     }
   }
   return Error{ErrorCode::kUnhealthy,
-               "your statement was sent, but no quorum of sites votes yet: `steward status` names "
-               "the next step"};
+               "no copy needs your statement any more, but no quorum of sites votes yet: `steward "
+               "status` names the next step"};
 }
 
-// The operator does not vouch for the servers that --absent names.
-Result<Statuses> voters_to_attest(const ChangeFlags& flags, const ChangeRun& run) {
-  const epochs::Epoch& now = run.chain().current();
-  Statuses voters = without_executors(now.config, run.statuses());
-  const auto members = now.members();
+Result<std::set<ServerId>> named_as_absent(const ChangeFlags& flags, const ChangeRun& run) {
+  std::set<ServerId> absent;
+  const auto members = run.chain().current().members();
   for (const std::string& name : flags.absent) {
     const auto numbered = std::ranges::find_if(
         members, [&name](const epochs::Member& one) { return to_string(one.id) == name; });
     const auto member = process::member_named(
         run.chain(), numbered == members.end() ? name : numbered->name(), "--absent");
     if (!member) return member.error();
-    const auto status = voters.find(member->id);
-    if (status != voters.end()) status->second.mutable_quarantine()->clear_run();
+    absent.insert(member->id);
   }
-  return voters;
+  return absent;
 }
 
+// An earlier run may have ended at any step.
 Status revive_copies(const RevivalFlags& flags, ChangeRun& run) {
   const epochs::Epoch& now = run.chain().current();
-  if (!Reach(now.config, run.statuses()).able_sites().empty()) {
-    // An earlier run may have ended between its attestation and its change.
-    if (flags.are_copies_complete) return {};
+  const bool has_quorum = !Reach(now.config, run.statuses()).able_sites().empty();
+  if (has_quorum && !flags.are_copies_complete) {
     return bad_input(
         "the cluster needs no revival, because a quorum of its sites works: see `steward status`");
   }
-  const auto voters = voters_to_attest(flags.change, run);
-  if (!voters) return voters.error();
-  const auto copies = copies_to_revive(now, *voters);
+  const auto absent = named_as_absent(flags.change, run);
+  if (!absent) return absent.error();
+  // The operator does not vouch for those servers.
+  Statuses voters = without_executors(now.config, run.statuses());
+  for (auto& [id, status] : voters) {
+    if (absent->contains(id)) status.mutable_quarantine()->clear_run();
+  }
+  const auto copies = copies_to_revive(now, voters);
   if (!copies) {
     return Error{copies.error().code, "the cluster cannot be revived, because " +
                                           copies.error().message + ": see `steward status`"};
   }
+  if (has_quorum) return {};
   if (!flags.are_copies_complete || flags.change.dry_run) {
+    if (copies->empty()) return bad_input("no server waits on a disk copy: see `steward status`");
     return bad_input(fmt::format(
         "{} servers wait on copies of their disks, and nothing has changed. If the originals are "
         "stopped, and did nothing after the copies were made, give --copies-are-complete without "
@@ -113,7 +145,7 @@ Status revive_copies(const RevivalFlags& flags, ChangeRun& run) {
   }
   if (Status attested = attest_copies(flags.change, run, *copies); !attested) return attested;
   process::remark("waiting for the servers to compare their copies\n");
-  if (Status works = await_revived_quorum(flags.change, run); !works) return works;
+  if (Status works = await_revived_quorum(flags.change, *absent, run); !works) return works;
   process::remark(
       "the cluster takes writes again; a new epoch now shuts the old one's messages out\n");
   return {};

@@ -93,6 +93,11 @@ std::string how_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
       needed > 1 ? fmt::format("{} operators must each ", needed) : "", hint_at_new_keys(voters));
 }
 
+bool has_copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
+  const auto copies = copies_to_revive(epoch, voters);
+  return copies && !copies->empty();
+}
+
 std::string describe_stop(const epochs::Epoch& epoch, const Statuses& voters) {
   const auto copies = copies_to_revive(epoch, voters);
   const std::string revival =
@@ -107,10 +112,6 @@ std::string describe_stop(const epochs::Epoch& epoch, const Statuses& voters) {
 }
 
 }  // namespace
-
-bool cannot_answer_peers(const wire::StatusReply& status) {
-  return status.quarantine().needs_readmission() && !status.quarantine().has_run();
-}
 
 Result<std::set<ServerId>> copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
   if (!Rules(epoch.keys->rules).has(Feature::kAttestedCopies)) {
@@ -135,7 +136,7 @@ Result<std::set<ServerId>> copies_to_revive(const epochs::Epoch& epoch, const St
     }
     if (usable[site] >= one.quorums().quorum()) ++sites;
   }
-  if (!copies.empty() && sites >= epoch.config.quorums().quorum()) return copies;
+  if (sites >= epoch.config.quorums().quorum()) return copies;
   return bad_input("too few servers wait on disk copies from the present epoch");
 }
 
@@ -166,7 +167,7 @@ Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voter
   }
   if (found.is_stopped) {
     found.problems.push_back(describe_stop(epoch, voters));
-  } else if (reach.able_sites().empty() && copies_to_revive(epoch, voters)) {
+  } else if (reach.able_sites().empty() && has_copies_to_revive(epoch, voters)) {
     found.problems.push_back("some servers still wait on copies of their disks. " +
                              how_to_revive(epoch, voters));
   }

@@ -22,11 +22,8 @@ struct Readmissions {
 Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
                                const Reach& reach);
 
-// Whether peers that wait after their start wait for this server in vain. A copy that can be
-// attested may still answer them.
-bool cannot_answer_peers(const wire::StatusReply& status);
-
-// Returns the servers that `steward cluster revive` would free, or why that would not help.
+// Returns the servers that `steward cluster revive` would free, or why that would not help. There
+// are none if an earlier run has freed them all.
 Result<std::set<ServerId>> copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters);
 
 // Returns the cause and the remedy if servers of the site have entered this epoch in quarantine,

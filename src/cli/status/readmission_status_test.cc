@@ -91,9 +91,7 @@ TEST(ReadmissionStatus, ARevivalThatReachedOnlySomeSitesIsOfferedAgain) {
   for (ServerIndex i = 0; i < 4; ++i) {
     wire::StatusReply& status = cluster.statuses[{2, i}];
     put_in_quarantine(status);
-    EXPECT_TRUE(cannot_answer_peers(status));
     status.mutable_quarantine()->set_run(1);
-    EXPECT_FALSE(cannot_answer_peers(status));
   }
   EXPECT_TRUE(cluster.says("run `steward cluster revive"));
 }

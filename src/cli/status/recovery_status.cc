@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "cli/status/readmission_status.h"
 #include "cli/status/server_lists.h"
 
 namespace steward::cli {
@@ -34,7 +33,7 @@ std::vector<std::string> find_waiting(const epochs::Epoch& epoch, const Statuses
     for (const SiteId site : status.wait().sites()) for_site[{id.site, site}].insert(id);
     for (const ServerIndex server : status.wait().servers()) {
       const auto peer = statuses.find({id.site, server});
-      if (peer == statuses.end() || cannot_answer_peers(peer->second)) {
+      if (peer == statuses.end() || peer->second.quarantine().needs_readmission()) {
         for_server[{id.site, server}].insert(id);
       }
     }

@@ -45,6 +45,9 @@ TEST(RecoveryStatus, OnlyAServerThatDoesNotAnswerCanBeDeclaredGone) {
       says(find_waiting(epoch_of(config), statuses), {named("`steward gone --server {1.2}`")}));
   statuses[{1, 2}];
   EXPECT_TRUE(find_waiting(epoch_of(config), statuses).empty());
+  statuses[{1, 2}].mutable_quarantine()->set_needs_readmission(true);
+  statuses[{1, 2}].mutable_quarantine()->set_run(7);
+  EXPECT_TRUE(says(find_waiting(epoch_of(config), statuses), {"cannot answer in quarantine"}));
 }
 
 TEST(RecoveryStatus, AForkIsReportedOnceForEachPairAndBlamesNeitherSide) {
