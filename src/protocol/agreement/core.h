@@ -123,6 +123,7 @@ struct HostJudgesSpeed {};
 // core may pass it on to peers that suspect the leader, because the leader may neglect them.
 struct RelayCommit {
   Sequence sequence = 0;
+  std::vector<PeerId> askers;  // These peers want it although they may suspect nobody.
 };
 
 // A core opened with `voting` off may vote from now on; its records are all that it ever promised,

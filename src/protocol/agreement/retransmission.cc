@@ -1,5 +1,6 @@
 #include "protocol/agreement/retransmission.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -126,7 +127,8 @@ void Retransmission::on_committed(const Message& message, Actions& actions) {
   log_.choose(n, Chosen{view, message.batch, {proofs.begin(), proofs.end()}}, actions);
 }
 
-void Retransmission::relay(Sequence n, Actions& actions) const {
+void Retransmission::relay(const RelayCommit& commit, Actions& actions) const {
+  const Sequence n = commit.sequence;
   const auto slot = log_.slots().find(n);
   if (view_.is_leader() || slot == log_.slots().end() || !slot->second.chosen) return;
   const Chosen& chosen = *slot->second.chosen;
@@ -135,8 +137,9 @@ void Retransmission::relay(Sequence n, Actions& actions) const {
     peer = (peer + options_.quorums.peers - 1) % options_.quorums.peers;
     if (peer == view_.leader()) continue;
     --left;
-    if (!suspicion_.is_suspected_by(peer)) continue;
-    probe<"batch relayed to a site that suspects the leader site">();
+    const bool has_asked = std::ranges::count(commit.askers, peer) > 0;
+    if (!has_asked && !suspicion_.is_suspected_by(peer)) continue;
+    if (!has_asked) probe<"batch relayed to a site that suspects the leader site">();
     actions.sends.push_back({peer, committed_body(n, chosen), chosen.batch, false});
   }
 }

@@ -40,9 +40,10 @@ class Retransmission {
 
   void on_status(const Message& message, Actions& actions);
   void on_committed(const Message& message, Actions& actions);
-  // This sends a committed batch to each peer that suspects the leader, if this peer is one of the
-  // f that follow it. A leader that neglects that peer is faulty, so one of those f is correct.
-  void relay(Sequence n, Actions& actions) const;
+  // This sends a committed batch to each peer that suspects the leader or has asked, if this peer
+  // is one of the f that follow it. A leader that neglects that peer is faulty, so one of those f
+  // is correct.
+  void relay(const RelayCommit& commit, Actions& actions) const;
   // This sends all peers the promises that this peer has made and that are still of use.
   void resend_promises(Actions& actions) const;
 

@@ -10,6 +10,7 @@
 #include "protocol/site/counters.h"
 #include "protocol/site/leaf_header.h"
 #include "protocol/site/proposal_limits.h"
+#include "protocol/site/wide_ballot.h"
 #include "protocol/site/wide_proofs.h"
 #include "wire/bulk.h"
 #include "wire/limits.h"
@@ -56,25 +57,6 @@ std::unique_ptr<agreement::Core> fresh_wide_core(const ClusterConfig& config, Si
 bool carries_batch(const wire::AgreementMessage& body) {
   return body.has_pre_prepare() || body.has_proposal() || body.has_committed() ||
          body.has_batch_shown();
-}
-
-struct Ballot {
-  View view = 0;
-  Sequence sequence = 0;
-};
-template <class Vote>
-Ballot ballot_of(const Vote& vote) {
-  return {vote.view(), vote.sequence()};
-}
-// Returns nullopt for a message that is not a vote.
-std::optional<Ballot> ballot_in(const wire::AgreementMessage& body) {
-  if (body.has_pre_prepare()) return ballot_of(body.pre_prepare());
-  if (body.has_prepare()) return ballot_of(body.prepare());
-  if (body.has_commit()) return ballot_of(body.commit());
-  if (body.has_proposal()) return ballot_of(body.proposal());
-  if (body.has_accept()) return ballot_of(body.accept());
-  if (body.has_checkpoint()) return Ballot{0, body.checkpoint().sequence()};
-  return std::nullopt;
 }
 
 // Returns whether `self` has all the view changes on which the new view rests.
@@ -175,6 +157,10 @@ void WideAgreement::on_message(const wire::SiteData& data, const wire::Leaf& lea
     View& seen = view_changes_seen_[message->from];
     seen = std::max<View>(seen, message->body.view_change().view());
   }
+  if (message->body.status().asks_for_relays() && has_relays()) {
+    return relays_.on_request(message->from, last_known());
+  }
+  relays_.on_batch_shown(message->body.committed().sequence(), last_known());
   if (rests()) return on_message_at_rest(std::move(message), out);
   // This only spares the core the making of what send() drops, so all cluster versions do it.
   const auto given = answers_.find(message->from);
@@ -253,6 +239,10 @@ bool WideAgreement::catch_up(LmOutputs& out) {
       return progress().committed;
     };
     backlog_.replay(give, progress().installed, replay_limit());
+  }
+  if (backlog_.is_active() && has_relays()) {
+    const Sequence fetched = wanted_.target() ? backlog_.replayed() : 0;
+    relays_.on_backlog(fetched, backlog_.followed(), progress().committed);
   }
   const bool replays = backlog_.is_active() && !wanted_.target() && !memory_.asks();
   const bool waits = replays && replay_limit() == backlog_.replayed();
@@ -478,7 +468,7 @@ void WideAgreement::execute(const agreement::Commit& commit,
     if (const auto key = update_key(update)) pending_.forget(*key);
   }
   if (judges_leader_site(config_, application_.rules()) && !rests()) {
-    loopback.emplace_back(agreement::RelayCommit{commit.sequence});
+    loopback.emplace_back(agreement::RelayCommit{commit.sequence, relays_.askers(commit.sequence)});
   }
   if (commit.sequence % config_.ordering.wide_checkpoint_interval == 0 && !has_executors()) {
     probe<"wide checkpoint taken">();
@@ -567,6 +557,7 @@ void WideAgreement::collect(wire::MachinePage& page, PageChanges& changes, PageK
                             PageKey end) {
   pending_.collect(page);
   backlog_.collect(page);
+  relays_.collect(page);
   page.set_work_expected(is_work_expected_);
   page.set_followed_view(followed_view_);
   page.set_confirmed(confirmed_);
@@ -583,6 +574,7 @@ void WideAgreement::collect(wire::MachinePage& page, PageChanges& changes, PageK
 bool WideAgreement::load(const wire::MachinePage& page, const std::map<PageKey, Bytes>& pages,
                          PageKey first, PageKey end) {
   if (!pending_.load(page) || !backlog_.load(page)) return false;
+  relays_.load(page);
   is_work_expected_ = page.work_expected();
   followed_view_ = page.followed_view();
   confirmed_ = page.confirmed();

@@ -19,6 +19,7 @@
 #include "protocol/site/machine_outputs.h"
 #include "protocol/site/machine_timers.h"
 #include "protocol/site/pending_updates.h"
+#include "protocol/site/relays.h"
 #include "protocol/site/site_links.h"
 #include "protocol/site/site_memory.h"
 #include "protocol/site/site_vote.h"
@@ -93,6 +94,13 @@ class WideAgreement {
  private:
   // The core then accepts no proposal, and asks for nothing.
   bool rests() const { return wanted_.lacks_state() || backlog_.is_active(); }
+  bool has_relays() const {
+    const Rules rules = application_.rules();
+    return rules.has(Feature::kMovableLead) && judges_leader_site(config_, rules);
+  }
+  Sequence last_known() const {
+    return backlog_.is_active() ? backlog_.followed() : progress().committed;
+  }
   void on_message_at_rest(std::shared_ptr<agreement::Message> message, LmOutputs& out);
   std::optional<Sequence> replay_limit() const;
   void install_view(View view, LmOutputs& out);
@@ -117,6 +125,7 @@ class WideAgreement {
 
   std::unique_ptr<agreement::Core> core_;
   Backlog backlog_;
+  Relays relays_{links_};
   PendingUpdates pending_;
   bool is_work_expected_ = false;  // The core was told this last.
   View followed_view_ = 0;         // This view was the last to be installed when a batch ended.
