@@ -544,8 +544,8 @@ void ServerHost::run_job(site::SigningJob job) {
 
 void ServerHost::transmit(std::vector<step::Outgoing> sends) {
   for (const step::Outgoing& outgoing : sends) {
-    const auto frame = std::make_shared<const Bytes>(
-        step::make_frame(outgoing, domain_, options_.self, *options_.signer));
+    const auto frame =
+        std::make_shared<const Bytes>(step::make_frame(outgoing, domain_, options_.self, signer_));
     for (const ServerId to : outgoing.to) links_->send(to, frame);
     if (!outgoing.to_self) continue;
     auto message = verifier_.from_self(*frame);

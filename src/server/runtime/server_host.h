@@ -14,6 +14,7 @@
 #include <string>
 
 #include "common/result.h"
+#include "crypto/caching_signer.h"
 #include "net/links.h"
 #include "server/replica/heavy_keys.h"
 #include "server/replica/server.h"
@@ -106,6 +107,7 @@ class ServerHost {
   std::atomic<bool> has_ended_ = false;  // The server must not be called again.
   const wire::Domain domain_;
   const verify::Verifier verifier_;
+  const crypto::CachingSigner signer_{options_.signer};
   std::unique_ptr<replica::Server> server_;
   Telemetry telemetry_;
   OperatorRequests operators_;
