@@ -16,7 +16,9 @@ FLAT = Point("paxos", "pbft", sites=1, places=5,
                        'view_change_cap = "60s"', 'client_retry = "30s"', 'fair = "100s"'))
 # Like two-phase commit, it has one server in each place, and a round trip for each update.
 CLASSIC_PAXOS = replace(FLAT, local="paxos", servers=5, form="unoptimised")
-SINGLE_SITES = Point("pbft", "single", sites=16, servers=1, places=5, cross_site_answers=True)
+# With the default window, the votes for many small batches would fill the leader site's uplink.
+SINGLE_SITES = Point("pbft", "single", sites=16, servers=1, places=5, cross_site_answers=True,
+                     ordering=("wide_window = 4",))
 # Saturated unoptimised sites take seconds for an update, and would replace correct leaders.
 PATIENT = ('view_change = "20s"', 'link = "30s"', 'retransmit = "10s"', 'client_retry = "20s"',
            'fair = "100s"')

@@ -28,6 +28,25 @@ Duration longest_useful_timeout(const blink::Link& link, Duration first) {
   return std::max(first, kLongRoundTrip) + 1ms * static_cast<std::int64_t>(bytes / kBytesPerMs);
 }
 
+// An acknowledgement has an entry for each site and goes to each site. Among many sites it is
+// several times as large as a vote, so one with every vote would fill the links.
+bool spaces_acknowledgements(const ClusterConfig& config, Rules rules) {
+  constexpr std::size_t kManySites = 7;
+  return config.sites.size() >= kManySites && rules.has(Feature::kPostponedRepeats);
+}
+
+// On fast links, the senders' windows of bytes and of messages must not wait for the timer.
+constexpr std::size_t kBytesWorthAnAck = 16 << 10;
+constexpr std::uint64_t kMessagesForEachAck = 32;
+
+// A site sends about as many votes on each link as it receives, so one link serves to count them.
+bool is_turn_of_ack(const std::vector<SiteLinks::Output>& outputs) {
+  return std::ranges::any_of(outputs, [&outputs](const SiteLinks::Output& one) {
+    return one.destination == outputs.front().destination &&
+           one.message.link_sequence % kMessagesForEachAck == 0;
+  });
+}
+
 }  // namespace
 
 SiteLinks::SiteLinks(const ClusterConfig& config, SiteId self, const SiteMemory& memory,
@@ -56,6 +75,8 @@ bool SiteLinks::take_message(SiteId from, const wire::Leaf& leaf, LmOutputs& out
   out.taken.emplace_back(from, leaf.link_sequence());
   if (!has_ack_changed_) timers_.arm(kAckTimer, config_.timeouts.acknowledge, out);
   has_ack_changed_ = true;
+  const bool is_large = leaf.body().size() + leaf.attachment().size() >= kBytesWorthAnAck;
+  if ((skip || is_large) && spaces_acknowledgements(config_, rules_)) is_ack_due_ = true;
   if (skip) rejections_.increment(counters::kLinkSkipped);
   return true;
 }
@@ -153,8 +174,14 @@ std::vector<SiteLinks::Output> SiteLinks::take_outputs() {
   for (auto& [site, message] : outputs_) {
     if (message.type != wire::LEAF_SKIP) message.link_sequence = links_.at(site).allocate();
   }
+  const bool may_ride =
+      spaces_acknowledgements(config_, rules_) ? is_turn_of_ack(outputs_) : !outputs_.empty();
   // The acknowledgement comes last, so that it covers everything that this batch received.
-  if (has_ack_changed_ && (is_ack_due_ || !outputs_.empty())) add_acknowledgement();
+  if (has_ack_changed_ && (is_ack_due_ || may_ride)) {
+    add_acknowledgement();
+  } else if (has_ack_changed_ && !outputs_.empty()) {
+    probe<"one of many sites postpones its acknowledgement">();
+  }
   is_ack_due_ = false;
   return std::exchange(outputs_, {});
 }

@@ -69,5 +69,42 @@ TEST_F(SiteLinksTest, ARenumberedLinkIsSilentUntilItsSkipIsAcknowledged) {
             SiteLinks::Acknowledged::kResumed);
 }
 
+class ManySitesTest : public testing::MachinePartsTest {
+ protected:
+  ManySitesTest() { many_.set_rules(Rules::newest()); }
+
+  // The site takes a message, and answers with a vote for all sites.
+  bool vote_acknowledges(std::size_t bytes = 0, wire::LeafType type = wire::LEAF_MESSAGE) {
+    wire::Leaf leaf = leaf_for_us(many_.all().at(1).next_in(), type);
+    leaf.set_attachment(Bytes(bytes, 'x'));
+    many_.take_message(1, leaf, out_);
+    for (const auto& [site, link] : many_.all()) many_.send(site, wire::LEAF_MESSAGE, "vote");
+    const std::vector<SiteLinks::Output> outputs = many_.take_outputs();
+    for (const SiteLinks::Output& output : outputs) many_.push(output, out_);
+    return outputs.back().message.type == wire::LEAF_ACK;
+  }
+
+  ClusterConfig seven_ = testing::cluster(7, 4, LocalProtocol::kPbft, WideProtocol::kPbft);
+  SiteLinks many_{seven_, 0, memory_, timers_, rejections_};
+};
+
+TEST_F(ManySitesTest, FewVotesCarryAnAcknowledgement) {
+  for (int vote = 1; vote <= 65; ++vote) EXPECT_EQ(vote_acknowledges(), vote % 32 == 0) << vote;
+  EXPECT_TRUE(timers_.is_armed(kAckTimer));
+  many_.on_ack_timer();
+  EXPECT_EQ(many_.take_outputs().at(0).message.type, wire::LEAF_ACK);
+}
+
+TEST_F(ManySitesTest, ALargeMessageOrASkipIsAcknowledgedAtOnce) {
+  EXPECT_TRUE(vote_acknowledges(16 << 10));
+  EXPECT_FALSE(vote_acknowledges(15 << 10));
+  EXPECT_TRUE(vote_acknowledges(0, wire::LEAF_SKIP));
+}
+
+TEST_F(ManySitesTest, EveryVoteCarriesAnAcknowledgementInVersion8) {
+  many_.set_rules(Rules(8));
+  EXPECT_TRUE(vote_acknowledges());
+}
+
 }  // namespace
 }  // namespace steward::site
