@@ -14,6 +14,7 @@ steward_fuzzer(agreement_core DEPS steward_agreement MUTATIONS 300)
 steward_fuzzer(agreement_records DEPS steward_agreement MUTATIONS 300)
 steward_fuzzer(audit DEPS steward_service MUTATIONS 100)
 steward_fuzzer(batch DEPS steward_wire MUTATIONS 300)
+steward_fuzzer(bodies DEPS steward_bodies MUTATIONS 300)
 steward_fuzzer(cluster_file DEPS steward_config)
 # Of these libraries one file is enough, and the network's takes minutes to build.
 steward_fuzzer(frames SOURCES ${_src}/net/frame.cc DEPS steward_common MUTATIONS 300)
