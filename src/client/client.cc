@@ -420,6 +420,7 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   session->second.last = answer;
   if (request.refuser) servers_.failed(*request.refuser);
   free_sessions_.push_back(request.session);
+  pass_turn(request, out);
   complete(id, reply.result(), reply.sequence(), out);
 }
 
@@ -454,6 +455,7 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
 // A server that had the result would have sent it by now.
 void Client::end_refused(RequestId id, const Request& request, Output& out) {
   skip_to(request.refusals.next_session(options_.trust));
+  pass_turn(request, out);
   complete(id, request.refusals.error(options_.trust), 0, out);
 }
 

@@ -148,6 +148,8 @@ class Client {
   std::size_t sessions() const { return sessions_.size(); }
   // Answers of each server that contradict what was accepted.
   const std::vector<std::uint64_t>& lies() const { return lies_; }
+  // How much later than after T0 it may now repeat an update, because recent answers were slow.
+  Duration extra_delay() const { return options_.retry * (delay_.periods() - 1); }
 
  private:
   // What a server has answered to a probe.
@@ -226,6 +228,7 @@ class Client {
   void weigh(Request& request) const;
   void update_is_late(RequestId id, Request& request, Output& out);
   bool ask_for_missing_replies(RequestId id, Request& request, Output& out);
+  void pass_turn(const Request& answered, Output& out);
   bool keeps_waiting(Request& request, Output& out);
   bool is_pause_needless(Request& request, Output& out);
   bool is_among_oldest_small(const Request& request) const;

@@ -26,6 +26,22 @@ void Client::probe(Output& out) {
   if (!all.empty()) out.sends.push_back({all, probe_message()});
 }
 
+// A full server drops most of a burst, and then most of its repeats, which leave together too. A
+// prompt answer to one copy shows that there is room for another. If the updates are merely queued,
+// the youngest is the last to be answered, so that its repeat causes no further one.
+void Client::pass_turn(const Request& answered, Output& out) {
+  if (answered.patience == 0 || answered.waits > 0) return;
+  const auto next = std::find_if(requests_.rbegin(), requests_.rend(), [&](const auto& entry) {
+    const Request& one = entry.second;
+    const bool has_no_later_copy = one.waits > 0 || one.looked <= answered.looked;
+    return one.signed_message && one.patience > 0 && one.waited > 0 && has_no_later_copy &&
+           one.payload.size() < 2 * answered.payload.size() && one.repliers().empty();
+  });
+  if (next == requests_.rend()) return;
+  steward::probe<"client repeats a large update in place of an answered one">();
+  send_update(next->first, next->second, out);
+}
+
 void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out) {
   const std::uint64_t number = reply.id() - wire::kProbeIds;
   if (number > probes_) return;

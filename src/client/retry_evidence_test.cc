@@ -254,8 +254,19 @@ TEST_F(BackedOffClient, OnlyAPromptUpdateOfItsSizeOvertakesALargeOne) {
   complete_another(kLarge, kT0);
   EXPECT_EQ(copies_during(kT0), ServerList{});
   complete_another(kLarge);
-  EXPECT_EQ(copies_during(kT0).size(), 1U);
+  EXPECT_EQ(copies_during(0s).size(), 1U);
   EXPECT_EQ(copies_during(7 * kT0), ServerList{});
+}
+
+TEST_F(BackedOffClient, OnlyAPromptAnswerToALargeRepeatLetsOneOtherGo) {
+  const std::vector burst = {submit(kLarge), submit(kLarge), submit(kLarge), submit(kLarge)};
+  pass(8 * kT0);
+  ASSERT_EQ(updates_sent_, 8U);
+  for (const ServerIndex from : {0U, 1U}) reply(from, burst[2]);
+  EXPECT_EQ(updates_sent_, 9U);
+  pass(kT0);
+  for (const ServerIndex from : {0U, 1U}) reply(from, burst[3]);
+  EXPECT_EQ(updates_sent_, 9U);
 }
 
 TEST_F(BackedOffClient, APauseEndsWhenAQuorumAnswersAProbeInTime) {
