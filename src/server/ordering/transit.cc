@@ -11,6 +11,11 @@ namespace {
 constexpr Duration kTransitTick = 100ms;
 // So many large updates are expected for one that was seen.
 constexpr std::size_t kMoreOfTheSame = 8;
+constexpr Duration kUpdateIsRecentFor = 10s;
+// A few dozen updates of this size fill a thin link. The exchange of bodies then lets each crossing
+// queue for half a second, and an update needs up to four.
+constexpr std::size_t kQueueingUpdateBytes = 4 << 10;
+constexpr Duration kTimeInQueues = 2s;
 // Stands for all servers of other sites, as this server does for those of its own.
 constexpr ServerId kElsewhere{UINT32_MAX, 0};
 
@@ -74,7 +79,25 @@ bool Transit::is_on_its_way(const wire::Batch& batch, SiteId to) const {
   return arrives_.contains({to == box_.self().site ? box_.self() : kElsewhere, batch.digest});
 }
 
+std::size_t Transit::expected_bytes_for(std::size_t updates) const {
+  const std::size_t last_message = expected_bytes() / kMoreOfTheSame;
+  return std::min(expected_bytes(), updates * largest_update_ + last_message);
+}
+
+Duration Transit::time_for_queues(Duration timeout) const {
+  if (largest_update_ < kQueueingUpdateBytes || box_.now() >= largest_update_until_) return 0s;
+  return std::max<Duration>(kTimeInQueues - timeout, 0s);
+}
+
 void Transit::saw(std::size_t bytes) {
+  if (bytes >= largest_update_ || box_.now() >= largest_update_until_) {
+    largest_update_ = bytes;
+    largest_update_until_ = box_.now() + kUpdateIsRecentFor;
+  }
+  saw_event(bytes);
+}
+
+void Transit::saw_event(std::size_t bytes) {
   if (bytes < wire::kBulkBytes || kMoreOfTheSame * bytes < expected_bytes()) return;
   expected_ = kMoreOfTheSame * bytes;
   expected_until_ = now_ + 2 * times_.across(expected_);

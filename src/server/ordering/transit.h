@@ -34,7 +34,15 @@ class Transit {
 
   // Where large updates were seen, more may be coming that nobody here knows of yet.
   void saw(std::size_t bytes);
+  // The same holds for an event, which may be a batch of many small updates.
+  void saw_event(std::size_t bytes);
   std::size_t expected_bytes() const { return now_ < expected_until_ ? expected_ : 0; }
+  // At most so many of the expected bytes arrive until this many updates are complete, if those are
+  // like the recent ones.
+  std::size_t expected_bytes_for(std::size_t updates) const;
+
+  // What a timeout that never grows lacks, in order to outlast the queues of recent updates.
+  Duration time_for_queues(Duration timeout) const;
 
   // This timer has fired. True if it is to run for `more` first: once each time that it was set.
   bool draws_out(step::TimerId timer, Duration more);
@@ -53,6 +61,8 @@ class Transit {
   std::map<ServerId, Duration> all_arrived_;
   std::size_t expected_ = 0;
   Duration expected_until_{0};
+  std::size_t largest_update_ = 0;
+  Duration largest_update_until_{0};  // by the clock of the steps
   std::optional<step::TimerChange> to_draw_out_;
   std::set<step::TimerId> drawn_out_;
 };

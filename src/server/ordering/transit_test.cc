@@ -24,6 +24,23 @@ TEST_F(TransitTest, DropsTheCopyOfALargeMessageWhileItMayBeInFlight) {
   EXPECT_TRUE(leaves(large));
 }
 
+TEST_F(TransitTest, ALargeBatchOfSmallUpdatesIsNoLargeUpdate) {
+  transit_.saw(300);
+  transit_.saw_event(250'000);
+  EXPECT_EQ(transit_.expected_bytes_for(1000), 550'000U);
+  transit_.saw(50'000);
+  transit_.saw(300);
+  EXPECT_EQ(transit_.expected_bytes_for(1000), 2'000'000U);
+}
+
+TEST_F(TransitTest, OnlyAShortTimeoutGetsTimeForQueues) {
+  transit_.saw(300);
+  EXPECT_EQ(transit_.time_for_queues(200ms), 0s);
+  transit_.saw(5000);
+  EXPECT_EQ(transit_.time_for_queues(200ms), 1800ms);
+  EXPECT_EQ(transit_.time_for_queues(3s), 0s);
+}
+
 TEST_F(TransitTest, ExtendsATimerOnlyOnce) {
   EXPECT_FALSE(transit_.draws_out(5, 0ms));
   EXPECT_TRUE(transit_.draws_out(5, 1s));

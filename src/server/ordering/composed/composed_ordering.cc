@@ -178,7 +178,7 @@ void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement&
   // The verifier has emptied a redundant vote instead of checking it.
   if (message.body.message_case() == wire::AgreementMessage::MESSAGE_NOT_SET) return;
   if (message.batch && from.server == agreement_.progress().leader) {
-    for (const Bytes& event : message.batch->items) transit_.saw(event.size());
+    for (const Bytes& event : message.batch->items) transit_.saw_event(event.size());
   }
   if (!message.births.empty()) {
     follow_gate(gate_.on_births(message.births, standing_of(agreement_.progress())));

@@ -35,6 +35,14 @@ std::uint64_t saturating_updates(const OrderingConfig& ordering) {
   return std::min<std::uint64_t>(ordering.max_batch_items, batches * in_batch);
 }
 
+// A saturated leader site needs only the time until it is excused again. With more, a faulty one
+// could buy seconds by gathering small updates in a large batch. An assumed rate is too uncertain.
+Duration time_for_batches(const OrderingConfig& ordering, const Transit& transit) {
+  return transit.times().across(transit.times().rate() == 0
+                                    ? transit.expected_bytes()
+                                    : transit.expected_bytes_for(saturating_updates(ordering)));
+}
+
 }  // namespace
 
 LeaderSitePace::LeaderSitePace(const EpochConfig& epoch, const site::LogicalMachine& machine,
@@ -105,9 +113,8 @@ void LeaderSitePace::on_timer(const Position& now) {
     excused_at_ = box_.now();
     return debt_.pass(passed, Duration(0));
   }
-  const Transit& transit = shared_.transit;
   const Duration allowance =
-      *usual + now.extra_delay + transit.times().across(transit.expected_bytes());
+      *usual + now.extra_delay + time_for_batches(epoch_.cluster.ordering, shared_.transit);
   const Duration before = box_.now() - allowance;
   const auto is_timed = [this](const site::UpdateKey& key) { return this->is_timed(key); };
   bool is_overdue = has_overdue_late_update(before);

@@ -216,8 +216,9 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
 
 void IntegratedOrdering::on_core_timer(step::TimerName timer) {
   const bool judges_leader = timer.number != hierarchy::TimeOuts::kTick;
-  const std::size_t in_flight = judges_leader ? transit_.expected_bytes() : 0;
-  if (transit_.draws_out(timer.id(), transit_.times().across(in_flight))) return;
+  const Duration more = std::max(transit_.times().across(transit_.expected_bytes()),
+                                 transit_.time_for_queues(epoch_.cluster.timeouts.view_change));
+  if (transit_.draws_out(timer.id(), judges_leader ? more : 0s)) return;
   if (judges_leader && skips_leaders()) {  // Too few others skip the same leaders.
     last_leaders_.stop_skipping();
     expect_work();
