@@ -557,6 +557,50 @@ groups:
             servers hold the same data, so check them too. See
             docs/operations.md#size-disks-and-memory.
 
+      - record: steward:link:stated
+        expr: |
+          quantile by (cluster, site, peer_site) (0.5, max by (cluster, site, peer_site, instance) (
+            steward_link_stated_each_second_bytes{role=~"server|trusted"} >= 0))
+      - alert: StewardLinkRateMisstated
+        expr: |
+          max by (cluster, site, peer_site) (
+            count by (cluster, site, role, peer_site) (
+              max by (cluster, site, role, peer_site, instance) (
+                avg_over_time(steward_link_network_queue_seconds{role!="gateway"}[1m])) >= 0.05
+            ) >= on (cluster, site, role) group_left steward:group:witnesses)
+            and
+          sum by (cluster, site, peer_site) (steward_link_full_ratio{role!="gateway"} > 0) >= 0.8
+            and
+          (steward:link:stated == 0 or steward:link:stated > 2 * sum by (cluster, site, peer_site) (
+            rate(steward_peer_sent_bytes_total{role!="gateway"}[2m])))
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The link from site {{ $labels.site }} to {{ $labels.peer_site }} is full, and wide_rate
+            is missing or too high.
+          description: >-
+            Run `steward status` for the measured rate, and state it with
+            `steward cluster set topology.wide_rate=RATE`. See docs/operations.md#links-between-sites.
+
+      - alert: StewardWindowTooSmall
+        expr: |
+          max by (cluster, site) (
+            count by (cluster, site, role) (
+              max by (cluster, site, role, instance) (steward_ordering_window_outgrown{role!="gateway"}) == 1
+            ) >= steward:group:witnesses)
+            and
+          max by (cluster, site) (steward_ordering_window_held_ratio{role!="gateway"}) >= 0.5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Site {{ $labels.site }} holds updates back although its links have room, because
+            wide_rate or wide_latency is missing or too low.
+          description: >-
+            Run `steward status`, which prints the `steward cluster set` command that corrects
+            them. See docs/operations.md#links-between-sites.
+
       - alert: StewardDiskSlow
         expr: |
           steward:process:target and on (cluster, instance)

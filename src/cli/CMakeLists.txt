@@ -30,7 +30,7 @@ add_library(steward_verbs OBJECT
   acl/acl.cc acl/rule_report.cc acl/typed_rule.cc client/own_rule.cc graph/user_marks.cc
   cluster/command_file.cc cluster/key_copier.cc cluster/value_reader.cc cluster/notifications.cc
   cluster/lead.cc cluster/lead_target.cc
-  reconfigure/revival.cc status/build_status.cc)
+  reconfigure/revival.cc status/build_status.cc status/wide_links.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)
@@ -77,7 +77,7 @@ steward_test(cli
     status/readmission_status.cc status/readmission_status_test.cc
     cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc snapshot/signing_epoch_test.cc
     reconfigure/key_backups.cc reconfigure/key_backups_test.cc
-    status/build_status.cc status/build_status_test.cc
+    status/build_status.cc status/build_status_test.cc status/wide_links.cc status/wide_links_test.cc
     cluster/lead_target.cc cluster/lead_target_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)

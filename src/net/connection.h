@@ -21,6 +21,7 @@
 #include "net/frame.h"
 #include "net/key_renewal.h"
 #include "net/link_word.h"
+#include "net/tcp_state.h"
 #include "net/tls_identity.h"
 
 namespace steward::net {
@@ -87,6 +88,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   const std::string& remote() const { return remote_; }         // "127.0.0.1:4711", for log lines
   const Backlog& backlog() const { return backlog_; }
   std::size_t held_bytes() const { return backlog_.bytes + parser_.unfinished_bytes(); }
+  TcpState tcp_state() { return read_tcp_state(stream_.next_layer().native_handle()); }
   // When something came last, be it part of a frame.
   std::chrono::steady_clock::time_point last_read() const { return last_read_; }
 

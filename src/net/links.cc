@@ -1,5 +1,6 @@
 #include "net/links.h"
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <map>
@@ -10,6 +11,7 @@
 #include "net/address_watch.h"
 #include "net/asker.h"
 #include "net/client_sessions.h"
+#include "net/exchange_host.h"
 #include "net/listen.h"
 #include "net/listener.h"
 #include "net/occasional_log.h"
@@ -72,6 +74,7 @@ class Links::Impl final : private Listener::Owner {
         callbacks_(std::move(callbacks)),
         tls_options_{draw_process(), options_.renewal},
         on_twin_([this](ServerId by, const std::string& address) { told_of_twin(by, address); }),
+        on_frame_([this](ServerId from, Bytes frame) { receive(from, std::move(frame)); }),
         clients_(options_, callbacks_),
         asker_(context_, {options_.seed, true, callbacks_.on_answer}) {}
 
@@ -99,6 +102,7 @@ class Links::Impl final : private Listener::Owner {
   Status add_peers(SiteId site);
   void enqueue(Outgoing outgoing);
   void drain();
+  void receive(ServerId from, Bytes frame);
   void on_authenticated(ConnectionPtr connection) override;
   void told_of_twin(ServerId by, const std::string& address);
   void call_peers();
@@ -107,12 +111,14 @@ class Links::Impl final : private Listener::Owner {
   const LinksCallbacks callbacks_;
   const TlsOptions tls_options_;
   const Peer::OnTwin on_twin_;
+  const Peer::OnFrame on_frame_;
   asio::io_context context_{1};
   ClientSessions clients_;
   Asker asker_;
   std::set<Bytes, std::less<>> guests_;
   std::map<ServerId, std::unique_ptr<Peer>> peers_;    // constant after start()
   std::map<SiteId, std::shared_ptr<Shaper>> shapers_;  // constant after start()
+  std::unique_ptr<ExchangeHost> exchange_;             // null without peers in other sites
   std::unique_ptr<Listener> listener_;
   std::unique_ptr<AddressWatch> address_watch_;
   asio::steady_timer call_timer_{context_};
@@ -131,6 +137,11 @@ Status Links::Impl::start() {
   if (auto listening = listen(); !listening) return listening;
   for (SiteId site = 0; options_.has_peers && site < options_.config.sites.size(); ++site) {
     if (auto added = add_peers(site); !added) return added;
+  }
+  const auto is_remote = [this](const auto& peer) { return peer.first.site != options_.self.site; };
+  if (options_.takes_offers && std::ranges::any_of(peers_, is_remote)) {
+    exchange_ =
+        std::make_unique<ExchangeHost>(context_, options_, peers_, callbacks_.on_server_frame);
   }
   listener_->start();
   for (const auto& [id, peer] : peers_) peer->start();
@@ -195,9 +206,9 @@ Status Links::Impl::add_peers(SiteId site) {
                                  BytesView key) { return key == expected; };
     auto tls = TlsContext::make(TlsRole::kClient, options_.seed, is_expected, tls_options_);
     if (!tls) return tls.error();
-    peers_[id] = std::make_unique<Peer>(context_, id, Dialer::Target{address.host, address.port},
-                                        *tls, options_, shaper, callbacks_.on_server_frame,
-                                        on_twin_, callbacks_.on_refused);
+    peers_[id] =
+        std::make_unique<Peer>(context_, id, Dialer::Target{address.host, address.port}, *tls,
+                               options_, shaper, on_frame_, on_twin_, callbacks_.on_refused);
   }
   return {};
 }
@@ -235,7 +246,11 @@ void Links::Impl::told_of_twin(ServerId by, const std::string& address) {
 }
 
 void Links::Impl::call_peers() {
-  for (const auto& [id, peer] : peers_) peer->tick();
+  for (const auto& [id, peer] : peers_) {
+    peer->tick();
+    if (id.site == options_.self.site) continue;
+    peer->measure(exchange_ ? exchange_->flow(id) : bodies::PeerFlow());
+  }
   clients_.keep_within_bounds();
   clients_.begin_interval();
   address_watch_->check();
@@ -282,7 +297,9 @@ void Links::Impl::drain() {
     client_bytes_ = 0;
   }
   for (Outgoing& outgoing : batch) {
-    if (outgoing.peer != nullptr) {
+    if (outgoing.peer != nullptr && exchange_) {
+      exchange_->send(*outgoing.peer, std::move(outgoing.frame));
+    } else if (outgoing.peer != nullptr) {
       outgoing.peer->send(std::move(outgoing.frame));
     } else if (outgoing.frame != nullptr) {
       clients_.send(outgoing.client, std::move(outgoing.frame));
@@ -290,6 +307,11 @@ void Links::Impl::drain() {
       clients_.refuse(outgoing.client, "it broke the rules");
     }
   }
+}
+
+void Links::Impl::receive(ServerId from, Bytes frame) {
+  if (exchange_) return exchange_->receive(from, std::move(frame));
+  callbacks_.on_server_frame(from, std::move(frame));
 }
 
 void Links::Impl::ask(Bytes server, ServerConfig address, Bytes frame) {

@@ -3,12 +3,13 @@
 //
 // Every server dials every other and sends only on the connection that it dialled; it receives on
 // those that others dialled. An executor is linked only with its own site. Frames to one server
-// arrive at most once and in order, but that small ones overtake bulk (pieces.h); what cannot be
+// arrive at most once and in order, but that small ones overtake bulk (pieces.h), and that any may
+// overtake one whose bodies another site has to ask for (exchange_host.h). What cannot be
 // sent is dropped and counted, and the layers above send again what still matters:
 //   - while there is no connection, and what was queued when it broke;
 //   - beyond `max_peer_queue_bytes`;
 //   - over a cut link.
-// A frame does not begin with a byte below 4: those are the links' own (link_word.h, pieces.h).
+// A frame does not begin with a byte below 5: those are the links' own.
 // With `topology.shape`, frames to servers of other sites wait as long as a real wide-area link
 // would take (shaper.h). Each server has the link's whole rate for itself: nothing is shared
 // between processes, so a site whose servers all send at once gets more than the file says.
@@ -27,7 +28,9 @@
 #include "common/result.h"
 #include "common/time.h"
 #include "crypto/key_directory.h"
+#include "net/bodies/body_exchange.h"
 #include "net/key_renewal.h"
+#include "net/link_meter.h"
 #include "net/link_word.h"
 #include "net/pollable.h"
 #include "steward/cluster_config.h"
@@ -72,6 +75,7 @@ struct LinksOptions {
   std::optional<ServerConfig> listen;  // in place of this server's address in the cluster file
   bool has_peers = true;               // False: this server is not a member of the current epoch.
   std::optional<UnknownGuestLimits> unknown_guests;  // Without it they are refused.
+  bool takes_offers = true;  // False: it exchanges no bodies, like a program before 0.5.
 };
 
 // All on the net thread; they must be quick, and may send but not destroy the Links.
@@ -102,6 +106,10 @@ struct PeerStats {
   std::vector<std::string> differs;  // names of settings that it has otherwise
   // Of a recent heartbeat, or 0 before the first answer. Heartbeats bypass the emulated links.
   Duration round_trip{0};
+  // These are only for peers in other sites, and are renewed in every call interval.
+  std::optional<LinkLoad> load = {};
+  bodies::PeerFlow flow = {};
+  bool takes_offers = false;  // Both ends have agreed to exchange bodies.
 };
 
 struct LinksStats {

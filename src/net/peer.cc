@@ -20,11 +20,19 @@ Duration now() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
 }
 
-FramePtr make_hello(const Settings& settings) {
+FramePtr make_hello(const Settings& settings, bool takes_offers) {
   wire::LinkWord word;
   add_settings(settings, word);
   word.set_takes_pieces(true);
+  word.set_takes_offers(takes_offers);
   return make_frame(word);
+}
+
+Duration emulated_round_trip(const LinksOptions& options, SiteId other) {
+  const auto& topology = options.config.topology;
+  const SiteId own = options.self.site;
+  if (!topology.shape || own == other) return Duration(0);
+  return topology.between(own, other).latency + topology.between(other, own).latency;
 }
 
 }  // namespace
@@ -38,7 +46,11 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
       max_queue_bytes_(
           options.max_peer_queue_bytes.value_or(wire::link_buffer_bytes(options.config))),
       settings_(options.settings),
-      hello_(make_hello(options.settings)),
+      may_exchange_(options.takes_offers && options.config.sites.size() > 1 &&
+                    !options.config.sites[options.self.site].is_executor(options.self.server) &&
+                    !options.config.sites[id.site].is_executor(id.server)),
+      emulated_round_trip_(emulated_round_trip(options, id.site)),
+      hello_(make_hello(options.settings, may_exchange_)),
       on_frame_(on_frame),
       on_twin_(on_twin),
       on_refused_(on_refused),
@@ -61,26 +73,36 @@ bool Peer::reserve(std::size_t bytes) {
   return false;
 }
 
-void Peer::send(FramePtr frame) {
+void Peer::send(FramePtr frame, bool stays_behind) {
   if (outgoing_ == nullptr) {
     queued_bytes_ -= frame->size();
     ++dropped_;
     return;
   }
-  if (takes_pieces_ && !cut_ && frame->size() >= wire::kBulkBytes) {
+  const bool is_bulk = takes_pieces_ && !cut_ && frame->size() >= wire::kBulkBytes;
+  if (is_bulk || (stays_behind && !pieces_.empty())) {
     pieces_.add(std::move(frame));
     return pass_pieces();
   }
   // Small frames that fill the link get half of it.
   overtaken_by_ = pieces_.empty() ? 0 : overtaken_by_ + frame->size();
   pass(std::move(frame));
-  for (; overtaken_by_ >= kPieceBytes && !pieces_.empty(); overtaken_by_ -= kPieceBytes)
-    pass_piece();
+  while (overtaken_by_ >= kPieceBytes && !pieces_.empty()) overtaken_by_ -= pass_piece();
 }
 
-void Peer::pass_piece() {
-  ++queued_bytes_;  // its mark
-  pass(pieces_.next());
+std::size_t Peer::queued_frames() const {
+  return pieces_.frames() + delayed_.size() +
+         (outgoing_ != nullptr ? outgoing_->backlog().frames : 0);
+}
+
+// Returns how many bytes of the frame it has passed.
+std::size_t Peer::pass_piece() {
+  const std::size_t before = pieces_.bytes();
+  FramePtr piece = pieces_.next();
+  const std::size_t passed = before - pieces_.bytes();
+  queued_bytes_ += piece->size() - passed;  // its mark, if it has one
+  pass(std::move(piece));
+  return passed;
 }
 
 // As the link takes them, so that what else is sent gets between.
@@ -156,6 +178,7 @@ void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason
   connected_ = false;
   outgoing_ = nullptr;
   takes_pieces_ = false;
+  takes_offers_ = false;
   queued_bytes_ -= unsent.bytes;
   dropped_ += unsent.frames;
   discard_delayed(dropped_);
@@ -171,6 +194,7 @@ void Peer::on_frame(Bytes frame) {
   if (outgoing_ == nullptr) return;
   const auto word = outgoing_->read_word(frame);
   if (word && word->takes_pieces()) takes_pieces_ = true;
+  if (word && word->takes_offers()) takes_offers_ = may_exchange_;
   if (!word || cut_) return;
   if (word->call() != 0) {
     wire::LinkWord answer;
@@ -220,6 +244,24 @@ void Peer::on_twins(const std::string& heard, const std::string& other) {
       name_, heard, other));
 }
 
+void Peer::measure(const bodies::PeerFlow& flow) {
+  LinkMeter::Reading reading;
+  reading.time = now();
+  reading.heartbeat = incoming_.round_trip();
+  reading.emulated_round_trip = emulated_round_trip_;
+  reading.bytes_out = traffic_->bytes_out;
+  reading.bytes_in = traffic_->bytes_in;
+  if (shaper_) reading.emulated_queue = std::max(Duration(0), shaper_->free_at() - reading.time);
+  if (outgoing_ != nullptr) {
+    reading.tcp = outgoing_->tcp_state();
+    reading.queued_bytes = pieces_.bytes() + outgoing_->backlog().bytes;
+  }
+  meter_.add(reading);
+  const std::lock_guard lock(mutex_);
+  load_ = meter_.load();
+  flow_ = flow;
+}
+
 PeerStats Peer::stats() const {
   PeerStats stats;
   stats.id = id_;
@@ -235,8 +277,11 @@ PeerStats Peer::stats() const {
   stats.dropped_frames = dropped_;
   stats.cut_frames = cut_frames_;
   stats.cut = cut_;
+  stats.takes_offers = takes_offers_;
   const std::lock_guard lock(mutex_);
   stats.differs = differs_;
+  stats.load = load_;
+  stats.flow = flow_;
   return stats;
 }
 

@@ -36,15 +36,27 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
 
   void start() { dialer_->start(); }
 
-  // Any thread: may this frame enter the queue? If so it is counted as queued, and send() must
-  // follow; if not, as dropped.
+  // Any thread: may this frame enter the queue? If so it is counted as queued, and send() or
+  // release() must follow; if not, as dropped.
   bool reserve(std::size_t bytes);
-  void send(FramePtr frame);
+  // A frame that `stays_behind` overtakes no bulk.
+  void send(FramePtr frame, bool stays_behind = false);
+  void release(std::size_t bytes) { queued_bytes_ -= bytes; }
+  std::size_t queued_frames() const;
+  void count_dropped() { ++dropped_; }
+
+  ServerId id() const { return id_; }
+  // Whether it has agreed to the exchange of bodies on the current connection.
+  bool takes_offers() const { return takes_offers_; }
+  // Its requests for bodies need a connection in the other direction.
+  bool can_ask() const { return incoming_.connected() && !cut_; }
 
   void accept(ConnectionPtr connection) { incoming_.accept(std::move(connection)); }
 
   // Every LinksOptions::call_interval.
   void tick() { incoming_.tick(); }
+  // For a peer in another site, this is called just as often.
+  void measure(const bodies::PeerFlow& flow);
 
   void set_cut(bool cut);
 
@@ -53,7 +65,7 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
 
  private:
   void pass(FramePtr frame);
-  void pass_piece();
+  std::size_t pass_piece();
   void pass_pieces();
   void release_due();
   void discard_delayed(std::atomic<std::uint64_t>& counter);
@@ -76,6 +88,8 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   const std::string name_;  // for log lines
   const std::size_t max_queue_bytes_;
   const Settings& settings_;
+  const bool may_exchange_;
+  const Duration emulated_round_trip_;
   const FramePtr hello_;
   const OnFrame& on_frame_;
   const OnTwin& on_twin_;
@@ -92,16 +106,20 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   std::size_t overtaken_by_ = 0;  // bytes
   asio::steady_timer piece_timer_;
   Assembly assembly_;
+  LinkMeter meter_;
   bool failure_logged_ = false;
   OccasionalLog log_;
 
   std::atomic<bool> connected_ = false;
+  std::atomic<bool> takes_offers_ = false;
   std::atomic<bool> cut_ = false;
   std::atomic<std::uint64_t> queued_bytes_ = 0;
   std::atomic<std::uint64_t> dropped_ = 0;
   std::atomic<std::uint64_t> cut_frames_ = 0;
   mutable std::mutex mutex_;          // guards what follows
   std::vector<std::string> differs_;  // names of settings
+  std::optional<LinkLoad> load_;
+  bodies::PeerFlow flow_;
 };
 
 }  // namespace steward::net

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "common/check.h"
 #include "wire/limits.h"
 
 namespace steward::net {
@@ -19,12 +18,17 @@ bool is_piece(BytesView frame) {
 }
 
 void Pieces::add(std::shared_ptr<const Bytes> frame) {
-  STEWARD_CHECK(frame->size() > kPieceBytes);
   bytes_ += frame->size();
   frames_.push_back(std::move(frame));
 }
 
 std::shared_ptr<const Bytes> Pieces::next() {
+  if (frames_.front()->size() <= kPieceBytes) {
+    auto whole = std::move(frames_.front());
+    frames_.pop_front();
+    bytes_ -= whole->size();
+    return whole;
+  }
   const BytesView rest = BytesView(*frames_.front()).substr(taken_);
   const bool last = rest.size() <= kPieceBytes;
   const char later = last ? kLastPiece : kMiddlePiece;

@@ -18,7 +18,8 @@ bool is_piece(BytesView frame);
 class Pieces {
  public:
   void add(std::shared_ptr<const Bytes> frame);
-  // Unless it is empty. One byte longer than what it carries.
+  // The queue must not be empty. A piece is one byte longer than what it carries, and a frame of at
+  // most kPieceBytes leaves as it is.
   std::shared_ptr<const Bytes> next();
 
   bool empty() const { return frames_.empty(); }

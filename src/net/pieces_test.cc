@@ -34,5 +34,15 @@ TEST(Pieces, WithoutABeginningOrBeyondTheLimitTheyMakeNothing) {
   for (const Bytes& piece : pieces) EXPECT_FALSE(assembly.add(piece));
 }
 
+TEST(Pieces, ASmallFrameKeepsItsPlaceAndLeavesAsItIs) {
+  Pieces pieces;
+  pieces.add(std::make_shared<const Bytes>(kPieceBytes + 1, 'x'));
+  pieces.add(std::make_shared<const Bytes>("small"));
+  EXPECT_TRUE(is_piece(*pieces.next()));
+  EXPECT_TRUE(is_piece(*pieces.next()));
+  EXPECT_EQ(*pieces.next(), "small");
+  EXPECT_EQ(pieces.bytes(), 0U);
+}
+
 }  // namespace
 }  // namespace steward::net

@@ -30,6 +30,9 @@ class Shaper {
   // When all that was handed over has left.
   Duration free_at() const { return Duration(free_at_ns_ / 1000); }
 
+  // It applies to the messages that are handed over from now on.
+  void set_link(const LinkConfig& link) { link_ = link; }
+
   // A cut link drops everything at once, also what still waited to leave: the caller discards that.
   void set_cut(bool cut);
   bool is_cut() const { return cut_; }

@@ -41,6 +41,21 @@ inline constexpr metrics::Counter kRepaired{{
 inline constexpr metrics::Gauge kRepairWithoutSource{{
     "server_repair_without_source", kBoolean, "repair.without_source",
     "Whether no other server has supplied what is missing."}};
+inline constexpr metrics::Counter kOrderedBytes{{
+    "ordering_ordered", kBytes, "bytes.ordered",
+    "The batches that this server has seen ordered."}};
+inline constexpr metrics::Gauge kOrderedPerSecond{{
+    "ordering_ordered_each_second", kBytes, "window.ordered_bytes_per_s",
+    "The batches that were ordered in a second, on average over the last ten."}};
+inline constexpr metrics::Gauge kWindowHolds{{
+    "ordering_window_holds", kBoolean, "window.holds",
+    "Whether this server leads, and holds updates back because its window is full."}};
+inline constexpr metrics::Gauge kWindowHeld{{
+    "ordering_window_held", kPercent, "window.held_percent",
+    "The share of the last ten seconds in which this server's window held updates back."}};
+inline constexpr metrics::Gauge kWindowOutgrown{{
+    "ordering_window_outgrown", kBoolean, "window.outgrown",
+    "Whether more is ordered than the window is made for, while no link has a queue."}};
 // clang-format on
 
 }  // namespace steward::wire::counters

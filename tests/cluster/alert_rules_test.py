@@ -22,10 +22,30 @@ def each(alert, names):
     return [f"{alert} {name}" for name in names.split()]
 
 
+def link_cases():
+    def full(witnesses, stated):
+        return Model().set(witnesses, "link_network_queue_seconds", 1, peer_site="b").set(
+            "0.0", "link_full_ratio", 1, peer_site="b").set(
+            "0.0 0.1 0.2 0.3", "link_stated_each_second_bytes", stated, peer_site="b").about(
+            "1.0", "0.0", "peer_sent_bytes_total", rising(60 * 240_000))
+
+    def held(witnesses):
+        return Model().set(witnesses, "ordering_window_outgrown", 1).set(
+            "0.0", "ordering_window_held_ratio", 1)
+
+    yield "a full link without a rate", full("0.0 0.1", 0), ["LinkRateMisstated a"]
+    yield "a full link far below its rate", full("0.0 0.1", 10**7), ["LinkRateMisstated a"]
+    yield "a full link at its rate", full("0.0 0.1", 250_000), []
+    yield "only the sender sees a queue", full("0.0", 0), []
+    yield "an outgrown window", held("0.0 0.1"), ["WindowTooSmall a"]
+    yield "only the leader finds it outgrown", held("0.0"), []
+
+
 def availability_cases():
     yield "idle", Model(), []
     yield "no redundancy", Model([SINGLE], quorum=1), []
     yield "flat", flat_pbft(), []
+    yield from link_cases()
     yield "a short restart", Model().set("0.0", "ready", "1x11 0 0 0").set(
         "0.0", "start_time_seconds", "0x11 700 700 700"), []
     yield "restarts", Model().set("a", "start_time_seconds", rising(60)), ["ProcessRestarting a"]

@@ -20,6 +20,7 @@
 #include "cli/status/slowness.h"
 #include "cli/status/status_table.h"
 #include "cli/status/stored.h"
+#include "cli/status/wide_links.h"
 #include "common/bytes.h"
 #include "config/address.h"
 #include "process/exit_code.h"
@@ -116,6 +117,7 @@ nlohmann::json peers_of(const epochs::Epoch& epoch, const wire::StatusReply& sta
          {"votes_missing_s", seconds(peer.votes_missing_us())},
          {"twin", peer.twin()},
          {"differs", std::vector<std::string>(peer.differs().begin(), peer.differs().end())}});
+    add_peer_load(peer, peers.back());
   }
   return peers;
 }
@@ -337,6 +339,7 @@ void print_json(const epochs::Epoch& epoch, const Statuses& statuses, const Fail
   for (const auto& [from, to] : confirmed_detours(epoch.config, statuses)) {
     out["detours"].push_back({{"site", from}, {"peer_site", to}});
   }
+  add_wide_links(epoch.config, statuses, out);
   out["servers"] = nlohmann::json::array();
   for (const ServerId id : all_servers(epoch.config)) {
     const auto status = statuses.find(id);
@@ -440,6 +443,7 @@ void print_graph(const ClusterConfig& config, const Statuses& statuses) {
 void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Failures& failures,
                  const Health& health, const Clocks& clocks) {
   fmt::print("{}", status_table(epoch, statuses, failures, width_of_terminal()));
+  fmt::print("{}", describe_wide_links(epoch.config, statuses));
   fmt::print("\n{}", leader_site_line(epoch, statuses));
   const Statuses holders = without_trusted_nodes(epoch.config, statuses);
   print_graph(epoch.config, holders);

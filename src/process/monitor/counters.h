@@ -148,6 +148,33 @@ inline constexpr metrics::Gauge kPaceBeat{{
 inline constexpr metrics::Gauge kHearsSiteQuorum{{
     "hears_site_quorum", kBoolean, "",
     "Whether the sites that this server hears, with its own, are a quorum."}};
+inline constexpr metrics::Gauge kLinkRoundTrip{{
+    "link_round_trip", kMicroseconds, "",
+    "The round trip to the other site without queues, including emulated delay."}};
+inline constexpr metrics::Gauge kLinkNetworkQueue{{
+    "link_network_queue", kMicroseconds, "",
+    "The delay that queues in the network add to the round trip to the other site."}};
+inline constexpr metrics::Gauge kLinkOwnQueue{{
+    "link_own_queue", kMicroseconds, "",
+    "How long a frame waits in this server for the link to the other site."}};
+inline constexpr metrics::Gauge kLinkFull{{
+    "link_full", kPercent, "",
+    "The share of the last ten seconds in which this server's frames queued for the link."}};
+inline constexpr metrics::Gauge kLinkStated{{
+    "link_stated_each_second", kBytes, "",
+    "What the link carries in a second according to the configuration, or 0 if it does not say."}};
+inline constexpr metrics::Gauge kBodiesAwaited{{
+    "link_bodies_awaited", kBytes, "",
+    "The frames from the other site that wait for their bodies."}};
+inline constexpr metrics::Counter kBodiesOffered{{
+    "link_bodies_offered", kBytes, "",
+    "The bodies that were replaced with digests for the other site."}};
+inline constexpr metrics::Counter kBodiesServed{{
+    "link_bodies_served", kBytes, "",
+    "The offered bodies that the other site has asked for."}};
+inline constexpr metrics::Counter kOffersDropped{{
+    "link_offers_dropped", kMessages, "",
+    "A frame of the exchange of bodies was malformed, beyond a limit, or never completed."}};
 inline constexpr metrics::Gauge kPeerUp{{
     "peer_up", kBoolean, "",
     "Whether this server is connected to the peer and hears it."}};

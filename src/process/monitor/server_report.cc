@@ -9,6 +9,7 @@
 #include "process/monitor/status_counters.h"
 #include "protocol/epochs/peer_labels.h"
 #include "wire/catch_up.h"
+#include "wire/link_load.h"
 #include "wire/site_silence.h"
 #include "wire/slow_holder.h"
 
@@ -73,6 +74,29 @@ void add_peers(const Epoch& epoch, const StatusReply& status, Samples& samples) 
     samples.add(counters::kPeerSent, peer.bytes_out(), labels);
     samples.add(counters::kPeerReceived, peer.bytes_in(), labels);
   }
+}
+
+void add_link(const ClusterConfig& config, const StatusReply& status, SiteId site,
+              Samples& samples) {
+  const metrics::Labels labels = {{"peer_site", config.sites[site].name}};
+  const wire::PeerLoad load = wire::load_towards(status, site);
+  samples.add(counters::kLinkRoundTrip, load.round_trip_us(), labels);
+  samples.add(counters::kLinkNetworkQueue, load.network_queue_us(), labels);
+  samples.add(counters::kLinkOwnQueue, load.own_queue_us(), labels);
+  samples.add(counters::kLinkFull, load.full_percent(), labels);
+  samples.add(counters::kLinkStated,
+              config.topology.between(status.site(), site).rate_bits_per_s / 8, labels);
+  const auto sum = [&](std::uint64_t (wire::PeerBodies::*figure)() const) {
+    std::uint64_t total = 0;
+    for (const wire::PeerStatus& peer : status.peers()) {
+      if (peer.site() == site) total += (peer.bodies().*figure)();
+    }
+    return total;
+  };
+  samples.add(counters::kBodiesAwaited, sum(&wire::PeerBodies::awaited_bytes), labels);
+  samples.add(counters::kBodiesOffered, sum(&wire::PeerBodies::offered_bytes), labels);
+  samples.add(counters::kBodiesServed, sum(&wire::PeerBodies::served_bytes), labels);
+  samples.add(counters::kOffersDropped, sum(&wire::PeerBodies::dropped_frames), labels);
 }
 
 // The labels follow the epoch, whatever numbers the evidence holds.
@@ -234,6 +258,9 @@ Report server_report(const Epoch& epoch, const StatusReply& status, Samples samp
     add_ordering(config, status, samples);
     add_accusations(epoch, status, samples);
     add_pace(epoch, status, samples);
+    for (SiteId other = 0; other < config.sites.size(); ++other) {
+      if (other != status.site()) add_link(config, status, other, samples);
+    }
   }
   add_peers(epoch, status, samples);
   add_config(config, samples);

@@ -20,6 +20,7 @@ FlowControl::FlowControl(const ClusterConfig& config, site::UpdateWindow& window
 void FlowControl::on_ordered(Sequence sequence, const wire::Batch& batch) {
   const bool is_checkpoint = sequence % checkpoint_interval_ == 0;
   log_bytes_ = is_checkpoint ? 0 : log_bytes_ + batch.encoded.size();
+  ordered_bytes_ += batch.encoded.size();
   window_.close_shared(is_log_full());
   waited_ = Duration(0);
 }
@@ -32,6 +33,10 @@ void FlowControl::on_waited(Duration time) {
 void FlowControl::add_status(wire::StatusReply& reply) const {
   wire::add_counter(reply, counters::kLog, log_bytes_);
   wire::add_counter(reply, counters::kInFlight, window_.shared_bytes());
+  wire::add_counter(reply, wire::counters::kOrderedBytes, ordered_bytes_);
+  // Brakes and throttles hold updates back too, but leave the window empty.
+  const bool is_full = window_.shared_bytes() >= window_.most_shared_bytes() / 4 * 3;
+  wire::add_counter(reply, wire::counters::kWindowHolds, is_full && window_.holds_back() ? 1 : 0);
 }
 
 void FlowControl::check_invariants() const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "protocol/site/update_window.h"
 #include "steward/cluster_config.h"
@@ -35,6 +36,7 @@ class FlowControl {
   const std::size_t max_log_bytes_;
   site::UpdateWindow& window_;
   std::size_t log_bytes_ = 0;
+  std::uint64_t ordered_bytes_ = 0;
   Duration waited_{0};
 };
 

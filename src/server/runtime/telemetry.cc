@@ -24,6 +24,23 @@ std::uint64_t resident_bytes() {
   return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
+void add_load(const net::LinkLoad& measured, const bodies::PeerFlow& flow, wire::PeerStatus& peer) {
+  wire::PeerLoad& load = *peer.mutable_load();
+  load.set_round_trip_us(static_cast<std::uint64_t>(measured.round_trip.count()));
+  load.set_network_queue_us(static_cast<std::uint64_t>(measured.network_queue.count()));
+  load.set_own_queue_us(static_cast<std::uint64_t>(measured.own_queue.count()));
+  load.set_backlog_percent(measured.backlog_percent);
+  load.set_full_percent(measured.full_percent);
+  load.set_sent_bytes_per_s(measured.sent_bytes_per_s);
+  load.set_received_bytes_per_s(measured.received_bytes_per_s);
+  wire::PeerBodies& exchanged = *peer.mutable_bodies();
+  exchanged.set_delay_us(static_cast<std::uint64_t>(flow.delay.count()));
+  exchanged.set_awaited_bytes(flow.awaited_bytes);
+  exchanged.set_offered_bytes(flow.offered_bytes);
+  exchanged.set_served_bytes(flow.served_bytes);
+  exchanged.set_dropped_frames(flow.dropped_frames);
+}
+
 void add_peers(const net::LinksStats& links, wire::StatusReply& reply) {
   for (const net::PeerStats& stats : links.peers) {
     wire::PeerStatus* peer = reply.add_peers();
@@ -37,6 +54,7 @@ void add_peers(const net::LinksStats& links, wire::StatusReply& reply) {
     peer->set_silence_us(static_cast<std::uint64_t>(stats.silence.count()));
     peer->set_twin(stats.twin);
     for (const std::string& name : stats.differs) peer->add_differs(name);
+    if (stats.load) add_load(*stats.load, stats.flow, *peer);
   }
 }
 
@@ -61,7 +79,8 @@ Telemetry::Telemetry(const ClusterConfig& config, const crypto::KeyDirectory& ke
     : lasting_(lasting ? std::move(lasting)
                        : std::make_shared<Lasting>([](std::string_view) { return false; })),
       chronicle_(config, keys, lasting_->is_in_quarantine),
-      standstill_(start) {
+      standstill_(start),
+      window_(config) {
   lasting_->totals.begin_run();
   latency_.forget_unfinished();
 }
@@ -93,6 +112,7 @@ void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
   last_look_ = now;
   standstill_.look(status, now);
   recovery_.look(status, now);
+  window_.look(status, std::chrono::duration_cast<Duration>(now.time_since_epoch()));
   lasting_->is_in_quarantine = status.has_quarantine();
   for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
   for (const std::string& line : chronicle_.new_replacements(status)) log::warning("{}", line);
@@ -115,6 +135,7 @@ void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& link
   recovery_.fill(reply);
   add_process_status(reply, links);
   add_round_trips(links, reply);
+  window_.fill(reply);
   if (reply.has_clock()) reply.mutable_clock()->set_own_ms(wall_clock());
   latency_.fill(reply);
   std::uint64_t dropped = 0;

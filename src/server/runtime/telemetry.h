@@ -17,6 +17,7 @@
 #include "server/runtime/recovery_clock.h"
 #include "server/runtime/scrub_clock.h"
 #include "server/runtime/standstill.h"
+#include "server/runtime/window_watch.h"
 
 namespace steward::runtime {
 
@@ -70,6 +71,7 @@ class Telemetry {
   Chronicle chronicle_;
   Standstill standstill_;
   RecoveryClock recovery_;
+  WindowWatch window_;
   Clock::time_point last_look_;
 
   std::mutex mutex_;  // guards what follows
