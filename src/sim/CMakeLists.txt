@@ -15,7 +15,7 @@ steward_library(sim
     cluster/epoch_driver.cc faults/fault_injector.cc cluster/supervisor.cc
     attacks/attacks_pace.cc checks/pace_bound.cc checks/convict_check.cc
     attacks/attacks_quarantine.cc faults/lost_site.cc faults/restored_cluster.cc
-    workloads/bulk_writers.cc
+    cluster/transport.cc attacks/body_attacks.cc workloads/bulk_writers.cc
     attacks/attacks_messages.cc checks/naive_rules.cc checks/naive_store.cc
     checks/subscriber_check.cc workloads/confined_writer.cc workloads/follower_host.cc
     workloads/message_users.cc
@@ -25,8 +25,9 @@ steward_library(sim
     faults/missed_installation.cc drawn_limits.cc
     budget.cc profile.cc checks/answer_bound.cc faults/fault_family.cc
     checks/failover_bound.cc checks/wait_log.cc faults/bad_days.cc
+    checks/overload_bound.cc faults/deployment.cc workloads/overload.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
-    steward_config steward_crypto steward_common HEADERS wire JOINED)
+    steward_bodies steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_fail_on_violations(steward_sim)
 steward_test(sim
   SOURCES faults/ambush_test.cc checks/checker_test.cc cluster/costs_test.cc cluster/cpu_test.cc

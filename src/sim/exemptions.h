@@ -170,6 +170,12 @@ inline bool is_drawn_under(Rules first, Feature needed) { return first.has(neede
 inline bool may_flood(ServerId from, ServerId to) { return from.site == to.site; }
 inline bool slow_link_may_last(const ClusterConfig& config) { return config.sites.size() == 1; }
 
+// The same gap: a server that passes on a signed detour, or a part of a state, may not alter it and
+// does not read it. A faulty sender's padding thus crosses a second link, but gets no further.
+inline bool may_carry_padding(bool is_detoured, bool is_relayed_state) {
+  return is_detoured || is_relayed_state;
+}
+
 // "A faulty holder can buy more time" under heavy load, so the check of pace stays below
 // saturation. A batch holds its place in the window for up to four crossings, and the check's
 // updates may use half of the window.
@@ -181,9 +187,14 @@ inline Duration pause_below_saturation(Duration crossing, std::uint32_t updates_
 // check of pace therefore ends the updates of each site that has met the bound.
 inline bool pace_updates_end(Duration best_mean, Duration bound) { return best_mean <= bound; }
 
-// "A large update is repeated late", because its copies could overload the links.
+// "An older cluster version keeps its faults", and so does an older program: it takes no offers, so
+// every repeat to it or from it carries its bodies again.
+inline bool owes_end_of_overload(bool has_older_program) { return !has_older_program; }
+
+// "A large update is repeated late", because its copies could overload the links. A client that
+// has backed off needs one period for its probe before it repeats a small one.
 inline Duration time_to_repeat(const ClusterConfig& config, bool are_updates_small) {
-  return are_updates_small ? Duration(0) : 8 * config.timeouts.client_retry;
+  return (are_updates_small ? 1 : 8) * config.timeouts.client_retry;
 }
 
 // "An older cluster version keeps its faults": its back-offs outlive their causes, and a server
@@ -252,15 +263,19 @@ inline bool admission_has_room_for_offer(bool key_folders_have_chain) {
   return !key_folders_have_chain;
 }
 
+// The network can only replace all links at once, so it could not restore links that differ.
+inline bool links_may_differ_from_file(const ClusterConfig& config) {
+  return config.topology.overrides.empty();
+}
+
 // A readmission waits for a restore, which the simulated operator cannot move to another site.
 inline bool may_lose_disks(bool restores_snapshot) { return !restores_snapshot; }
 
 // A run would take minutes if a peer lagged by more batches before a checkpoint vote is lost, or if
-// a large state met a long outage. The small limits of admission have no room for its writers. The
-// first site never returns to a large state, because its failover would take most of the outage.
+// a large state met a long outage. The first site never returns to a large state, because its
+// failover would take most of the outage.
 inline constexpr Sequence kLongestLagOfVoter = 100;
 inline bool has_room_for_long_outage(bool has_large_state) { return !has_large_state; }
-inline bool admission_may_be_small(bool has_bulk_writers) { return !has_bulk_writers; }
 inline constexpr SiteId kFirstSiteToReturn = 1;
 
 }  // namespace steward::sim::exemptions

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "sim/attacks/steady_attack.h"
+#include "sim/cluster/transport.h"
 
 namespace steward::sim {
 namespace {
@@ -17,6 +18,9 @@ constexpr std::uint32_t kWarmUpRounds = 2;
 constexpr std::uint32_t kWarmUpRoundsAfterFailover = 24;
 // By then, an attacker has lost its role, or has found the delay at which its debt stays constant.
 constexpr Duration kWarmUpUnderAttack = 10s;
+constexpr Duration kRestBeforeOverload = 2s;
+constexpr Duration kWarmUpOfSlowProcessors = 10s;
+constexpr Duration kPromptOnSlowProcessors = 5s;
 
 // The counters of a world at one instant.
 struct Reading {
@@ -167,16 +171,46 @@ std::uint64_t count_slow_holders(World& world) {
   return sum;
 }
 
-}  // namespace
-
-Result<Measurement> measure(const ClusterConfig& config, const MeasureOptions& options) {
+Result<std::unique_ptr<World>> start_world(const ClusterConfig& config,
+                                           const MeasureOptions& options) {
   auto made = World::make(config, options.world);
   if (!made) return made.error();
   World& world = **made;
+  if (options.true_links) world.network().set_wide_links(*options.true_links);
+  for (const auto& [id, machine] : world.machines()) {
+    if (!options.takes_offers) world.network().transport().run_older_program(id);
+  }
   world.run_for(kStartUp);
+  for (const auto& [id, machine] : world.machines()) machine->slow_cpu(options.processor_slowdown);
   if (!options.attack.empty()) {
     if (Status begun = begin_steady_attack(world, options.attack); !begun) return begun.error();
   }
+  return made;
+}
+
+}  // namespace
+
+Result<OverloadMeasurement> measure_overload(const ClusterConfig& config, MeasureOptions options,
+                                             const HeavyLoad& load) {
+  options.world.workload.other_requests = load.writers;
+  options.world.throttles = true;
+  auto made = start_world(config, options);
+  if (!made) return made.error();
+  World& world = **made;
+  world.run_for(kRestBeforeOverload);
+  RecoveryWatch watch;
+  if (options.processor_slowdown > 1) {
+    watch.prompt = kPromptOnSlowProcessors;
+    run_overload(world, {.writers = 0, .duration = kWarmUpOfSlowProcessors}, watch);
+  }
+  return OverloadMeasurement{run_overload(world, load, watch), count_view_changes(world),
+                             count_slow_holders(world), world.checker().violations()};
+}
+
+Result<Measurement> measure(const ClusterConfig& config, const MeasureOptions& options) {
+  auto made = start_world(config, options);
+  if (!made) return made.error();
+  World& world = **made;
   world.start_clients();
   if (options.attack.empty()) {
     run_rounds(world, kWarmUpRounds, options.world.workload.spread);

@@ -2,10 +2,12 @@
 // outstanding. The figures are in virtual time, so they do not depend on the machine.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "sim/run.h"
+#include "sim/workloads/overload.h"
 
 namespace steward::sim {
 
@@ -16,6 +18,9 @@ struct MeasureOptions {
   // average.
   Duration duration{1'000'000};
   std::uint32_t rounds = 3;
+  std::optional<LinkConfig> true_links = {};  // They replace those that the cluster file states.
+  bool takes_offers = true;  // Otherwise every message carries its bodies, as in release 0.4.
+  std::uint32_t processor_slowdown = 1;
 };
 
 // Averages for one update. The first four count what the busiest server of the first site does.
@@ -57,5 +62,16 @@ struct Measurement {
 
 // Fails if the keys cannot be made, or if the cluster does not tolerate the attack.
 Result<Measurement> measure(const ClusterConfig& config, const MeasureOptions& options);
+
+struct OverloadMeasurement {
+  OverloadReport report;
+  View view_changes = 0;  // These three are as in Measurement.
+  std::uint64_t replaced_for_slowness = 0;
+  std::vector<std::string> violations;
+};
+
+// Measures `load` and the recovery from it, in place of a steady state. It fails as measure() does.
+Result<OverloadMeasurement> measure_overload(const ClusterConfig& config, MeasureOptions options,
+                                             const HeavyLoad& load);
 
 }  // namespace steward::sim

@@ -103,5 +103,31 @@ TEST(Measurement, RefusesAnAttackThatTheClusterDoesNotTolerate) {
   EXPECT_FALSE(measure(test_cluster(3, 3, LocalProtocol::kPaxos), options).ok());
 }
 
+OverloadReport overload_of_single_servers(const HeavyLoad& load) {
+  MeasureOptions options;
+  options.true_links = {25ms, 1'000'000, 0};
+  return measure_overload(test_cluster(3, 1, LocalProtocol::kSingle), options, load).value().report;
+}
+
+TEST(MeasureOverload, BelowCapacityTheGoodputIsTheOfferedLoad) {
+  const OverloadReport report = overload_of_single_servers(
+      {.value_bytes = 10'000, .offered_bits_per_s = 400'000, .duration = 10s});
+  EXPECT_EQ(report.sent_bytes, 500'000U);
+  EXPECT_EQ(report.acknowledged_bytes, report.sent_bytes);
+  EXPECT_NEAR(report.goodput_bytes_per_s, 50'000, 2'500);
+  EXPECT_NEAR(report.link_bytes_per_sent_byte(), 3, 0.5);
+  EXPECT_LT(report.recovery, 1s);
+}
+
+TEST(MeasureOverload, BeyondTheTrueCapacityWritesAreSkippedOrFail) {
+  const OverloadReport report = overload_of_single_servers(
+      {.value_bytes = 10'000, .offered_bits_per_s = 8'000'000, .duration = 3s, .deadline = 2s});
+  EXPECT_EQ(report.sent_bytes / 10'000 + report.skipped_writes, 300U);
+  EXPECT_GT(report.skipped_writes, 0U);
+  EXPECT_GT(report.failed_writes, 0U);
+  EXPECT_EQ(report.acknowledged_bytes + report.failed_writes * 10'000, report.sent_bytes);
+  EXPECT_GT(report.recovery, 1s);
+}
+
 }  // namespace
 }  // namespace steward::sim

@@ -11,6 +11,7 @@
 #include "sim/budget.h"
 #include "sim/checks/failover_bound.h"
 #include "sim/checks/liveness.h"
+#include "sim/checks/overload_bound.h"
 #include "sim/checks/pace_bound.h"
 #include "sim/exemptions.h"
 #include "sim/faults/bad_days.h"
@@ -40,7 +41,7 @@ std::size_t largest_update(const DrawnRun& drawn) {
 bool is_lightly_loaded(const DrawnRun& drawn) {
   constexpr Duration kLightPause = 60ms;
   constexpr std::size_t kSmallValueBytes = 2 << 10;
-  return largest_update(drawn) <= kSmallValueBytes && !drawn.burst &&
+  return largest_update(drawn) <= kSmallValueBytes && !drawn.burst && !drawn.deployment.burst &&
          drawn.world.bad_client_bytes == 0 && drawn.world.workload.think >= kLightPause;
 }
 
@@ -105,6 +106,9 @@ bool may_begin(World& world, const char* phase) {
 }
 
 void demand_good_days(World& world, const DrawnRun& drawn, Duration bound) {
+  if (drawn.deployment.overrun && may_begin(world, "overload")) {
+    demand_end_of_overload(world, *drawn.deployment.overrun, bound);
+  }
   if (drawn.broken_link && may_begin(world, "broken link")) {
     demand_detour(world, *drawn.broken_link, bound);
   }
@@ -255,6 +259,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   world.set_light_load(is_lightly_loaded(drawn));
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corruption().corrupt_at_random(drawn.first_site_lies);
+  for (const std::string& line : deploy(world, drawn.deployment)) byzantine.push_back(line);
   world.faults().schedule(plan);
   Readmitter readmitter(world);
   if (options.reconfigure) world.reconfigurer().draw_changes(true);
@@ -303,6 +308,7 @@ void print(const Report& report, std::ostream& out) {
   for (const Phase& phase : report.phases) {
     out << fmt::format("phase '{}' from {:.1f} s{}\n", phase.name, to_ms(phase.begun) / 1e3,
                        phase.has_missed_premise ? " has missed its premise" : "");
+    for (const std::string& line : phase.notes) out << "  " << line << '\n';
   }
   out << fmt::format("{} updates in {} batches, {} requests given up\n", report.updates,
                      report.sequences, report.failed);
@@ -331,9 +337,6 @@ void print(const Report& report, std::ostream& out) {
   if (lost.rotted > 0) {
     out << fmt::format("records damaged {} times, {} steps abandoned for it\n", lost.rotted,
                        report.reloads);
-  }
-  if (!report.passed() && !report.phases.empty()) {
-    for (const std::string& line : report.phases.back().notes) out << "  " << line << '\n';
   }
   for (const std::string& line : report.standings) out << line << '\n';
   for (const std::string& violation : report.violations) out << "VIOLATION " << violation << '\n';

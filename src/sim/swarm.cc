@@ -72,6 +72,7 @@ class MechanismDraw {
     draw_fast_links();
     draw_messages();
     draw_collections();
+    draw_deployment(run_, options_);
     draw_admission();
     draw_renewal();
     draw_outages();
@@ -527,7 +528,6 @@ class MechanismDraw {
 
   // A key has room for one request of each user. Retries exceed that while servers are slow.
   void draw_admission() {
-    if (!exemptions::admission_may_be_small(run_.bulk_pause || run_.burst)) return;
     if (!chosen("small limits of admission", 3)) return;
     const Workload& workload = run_.world.workload;
     const std::size_t frame = replica::Admission::kFrameOverhead + 512 + workload.payload_bytes;
@@ -540,7 +540,7 @@ class MechanismDraw {
     // A pack holds the payload twice, and admission wants twice its size.
     const std::size_t room_for_pack =
         workload.as_gateway ? frame + std::size_t{4} * workload.payload_bytes : 0;
-    limits.total_bytes = std::max(limits.total_bytes, room_for_pack);
+    limits.total_bytes = std::max({limits.total_bytes, room_for_pack, room_for_writers(run_)});
     const bool changes = options_.reconfigure || run_.config.epoch_recovery;
     if (changes) limits.total_bytes += 2 * kMostChangeBytes;
     if (run_.first_site_loss &&

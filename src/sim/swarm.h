@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/faults/deployment.h"
 #include "sim/faults/lost_voter.h"
 #include "sim/run.h"
 #include "sim/workloads/grown_cluster.h"
@@ -39,6 +40,7 @@ struct DrawnRun {
   std::optional<Random> handovers = {};              // faults/bad_days.h describes these three.
   std::optional<Random> second_failure = {};
   std::optional<Random> broken_link = {};
+  Deployment deployment = {};
 };
 
 // Chooses a mechanism in one run out of so many. `random` becomes that mechanism's own generator.

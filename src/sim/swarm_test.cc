@@ -11,6 +11,7 @@
 
 #include "server/verify/chain_offer.h"
 #include "sim/testing/clusters.h"
+#include "sim/workloads/bulk_writers.h"
 
 namespace steward::sim {
 namespace {
@@ -77,6 +78,30 @@ TEST(DrawRun, ASiteThatLosesItsChainHasRoomForAnOffer) {
     ++checked;
   }
   EXPECT_GT(checked, 0);
+}
+
+TEST(DrawRun, SmallLimitsOfAdmissionMeetBurstsAndHaveRoomForOneUpdate) {
+  RunOptions options = changing_run(1);
+  options.forced_draws = {"fast links", "a burst fills the window", "small limits of admission"};
+  const DrawnRun drawn = draw_run(test_cluster(3, 4), options);
+  ASSERT_TRUE(drawn.burst);
+  replica::Admission admission(drawn.world.admission.value_or(replica::Admission::Limits()));
+  EXPECT_TRUE(admission.admit("writer", BulkWriters::kBurstUpdateBytes + 512));
+  EXPECT_FALSE(admission.admit("writer", BulkWriters::kBurstUpdateBytes));
+}
+
+TEST(DrawRun, LinksThatAreUnstatedAndChangeEndAsTheyTrulyAre) {
+  RunOptions options = changing_run(1);
+  options.forced_draws = {"the file states no links", "the links change"};
+  const DrawnRun drawn = draw_run(test_cluster(3, 4), options);
+  EXPECT_EQ(drawn.config.topology.wide.rate_bits_per_s, 0U);
+  EXPECT_EQ(longest_latency(drawn.config), 0ms);
+  const auto world = World::make(drawn.config, drawn.world).value();
+  deploy(*world, drawn.deployment);
+  const auto latency = [&] { return world->network().wide_links().value_or(LinkConfig()).latency; };
+  EXPECT_EQ(latency(), 50ms);
+  world->run_for(options.duration + 1ms);
+  EXPECT_EQ(latency(), 50ms);
 }
 
 TEST(DrawRun, TheModelOfAccountabilityAgreesOnLeasesAndReservations) {

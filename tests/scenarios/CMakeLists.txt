@@ -17,10 +17,11 @@ steward_test(scenarios
     pace_steward_test.cc
     shared_pull_test.cc late_return_test.cc
     upgraded_change_test.cc
-    pace_calm_test.cc pace_leader_test.cc pace_link_test.cc pace_window_test.cc
+    pace_calm_test.cc pace_leader_test.cc pace_link_test.cc
+    neglect_test.cc pace_window_test.cc
     lost_chain_test.cc link_version_test.cc
     catch_up_test.cc interrupted_recovery_test.cc quarantine_test.cc sites_of_ten_test.cc
-    safe_stops_test.cc
+    safe_stops_test.cc repeats_test.cc
     bad_days_test.cc
   DEPS steward_sim HEADERS wire JOINED CI ${ci_scenarios} SOAK ${soak_scenarios})
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")

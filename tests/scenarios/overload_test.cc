@@ -1,7 +1,11 @@
 // Slow servers must not multiply the load on the links between sites
-// (docs/protocols/clients.md#slow-servers).
+// (docs/protocols/clients.md#slow-servers), and neither must a load that exceeds those links
+// (docs/protocols/bodies.md).
+#include "sim/workloads/overload.h"
+
 #include <gtest/gtest.h>
 
+#include "sim/cluster/transport.h"
 #include "sim/testing/world_case.h"
 #include "wire/status_counters.h"
 
@@ -283,6 +287,127 @@ TEST_F(Overload, AForwardedUpdateThatWasOrderedInVainDoesNotWait) {
   EXPECT_EQ(status({1, 1}).updates_executed(), 2U);
   EXPECT_FALSE(status({1, 1}).updates_wait()) << "it was ordered before its predecessor";
 }
+
+// The cluster file states no links, like one that `steward init` has written.
+class ThinLinks : public WorldCase, public testing::WithParamInterface<NamedCluster> {
+ protected:
+  static constexpr LinkConfig kThin{25ms, 2'000'000, 0};
+  static constexpr LinkConfig kRoomy{25ms, 10'000'000, 0};
+  static constexpr HeavyLoad kBurst{.duration = 15s};
+  static constexpr HeavyLoad kModerate{
+      .value_bytes = 20'000, .offered_bits_per_s = 1'000'000, .duration = 10s};
+  static constexpr ServerId kHolder{0, 0};  // It leads, forwards and represents at the start.
+  static constexpr ServerId kBystander{0, 3};
+
+  void start(const LinkConfig& links) {
+    config_ = GetParam().config;
+    config_.topology.wide = {};
+    WorldOptions options;
+    options.workload.other_requests = kBurst.writers;
+    options.throttles = true;
+    world_ = *World::make(config_, options);
+    world_->network().set_wide_links(links);
+    world_->run_for(3s);
+  }
+
+  void attack(ServerId server, BodyAttack how) {
+    world_->corrupt({server}, std::vector<StrategyPtr>());
+    world_->network().transport().attack(server, how);
+  }
+
+  OverloadReport expect_recovery(const HeavyLoad& load, Duration within) {
+    const OverloadReport report = run_overload(*world_, load, {.calm = 5s, .patience = within});
+    EXPECT_TRUE(report.has_recovered);
+    EXPECT_EQ(report.failed_writes, 0U);
+    EXPECT_TRUE(world_->settle(60s));
+    return report;
+  }
+
+  // These servers send the first site's proposals to the other sites.
+  std::set<ServerIndex> senders() {
+    const wire::StatusReply seen = status({0, 2});
+    if (config_.wide == WideProtocol::kSteward) return {seen.local_leader()};
+    return {seen.links(0).forwarder(), seen.links(1).forwarder()};
+  }
+
+  void expect_same_holders() {
+    EXPECT_EQ(senders(), std::set{kHolder.server});
+    for (SiteId site = 0; site < 3; ++site) {
+      EXPECT_EQ(status({site, 2}).local_view() + status({site, 2}).wide_view(), 0U) << site;
+    }
+  }
+};
+
+TEST_P(ThinLinks, ABurstEndsWithItsLoad) {
+  start(kThin);
+  const OverloadReport report = expect_recovery(kBurst, 15s);
+  EXPECT_LE(report.link_bytes_per_acknowledged_byte(), 3.5);
+  EXPECT_GT(report.longest_light_wait, config_.timeouts.client_retry) << "it was no overload";
+}
+
+TEST_P(ThinLinks, AMinuteOfOverloadEndsWithItsLoad) {
+  start(kThin);
+  const OverloadReport report = expect_recovery({.duration = 60s}, 15s);
+  EXPECT_LE(report.link_bytes_per_acknowledged_byte(), 3.5);
+  EXPECT_GE(report.goodput_bytes_per_s, 200'000);
+}
+
+TEST_P(ThinLinks, WithoutOffersABurstExceedsTheBoundOnBytes) {
+  start(kThin);
+  for (const auto& [id, machine] : world_->machines()) {
+    world_->network().transport().run_older_program(id);
+  }
+  EXPECT_GT(run_overload(*world_, kBurst, {.patience = 0s}).link_bytes_per_sent_byte(), 3.5);
+}
+
+TEST_P(ThinLinks, LinksThatGain400msStillCarryTheLoad) {
+  start(kRoomy);
+  world_->after(2s, [this] {
+    world_->network().set_wide_links({kRoomy.latency + 400ms, kRoomy.rate_bits_per_s, 0});
+  });
+  const OverloadReport report = expect_recovery(kBurst, 15s);
+  EXPECT_LE(report.link_bytes_per_acknowledged_byte(), 3.5);
+  EXPECT_GE(report.goodput_bytes_per_s, 300'000);
+}
+
+TEST_P(ThinLinks, ABystanderThatWithholdsDelaysNobodyForLongAndGetsNobodyReplaced) {
+  start(kRoomy);
+  attack(kBystander, BodyAttack::kOffersAndWithholds);
+  const OverloadReport report = expect_recovery(kModerate, 1s);
+  EXPECT_LT(report.longest_light_wait, config_.timeouts.client_retry);
+  EXPECT_EQ(report.skipped_writes, 0U);
+  expect_same_holders();
+}
+
+TEST_P(ThinLinks, ABystanderThatWithholdsDoesNotProlongAnOverload) {
+  start(kThin);
+  attack(kBystander, BodyAttack::kOffersAndWithholds);
+  expect_recovery(kBurst, 15s);
+}
+
+TEST_P(ThinLinks, ASenderThatWithholdsIsReplaced) {
+  start(kRoomy);
+  ASSERT_EQ(senders(), std::set{kHolder.server});
+  attack(kHolder, BodyAttack::kWithholds);
+  expect_recovery(kModerate, 5s);
+  EXPECT_FALSE(senders().contains(kHolder.server));
+}
+
+TEST_P(ThinLinks, FloodsOfOffersAndRequestsDelayNobody) {
+  start(kRoomy);
+  attack(kBystander, BodyAttack::kFloodsOffers);
+  attack({1, 0}, BodyAttack::kFloodsRequests);
+  const OverloadReport report = expect_recovery(kModerate, 1s);
+  EXPECT_LT(report.longest_light_wait, 1s);
+  expect_same_holders();
+}
+
+INSTANTIATE_TEST_SUITE_P(Architectures, ThinLinks,
+                         testing::Values(NamedCluster{"Paxos", test_cluster(3, 4)},
+                                         NamedCluster{"Steward",
+                                                      test_cluster(3, 4, LocalProtocol::kPbft,
+                                                                   WideProtocol::kSteward)}),
+                         testing::PrintToStringParamName());
 
 }  // namespace
 }  // namespace steward::sim

@@ -3,6 +3,7 @@
 # that takes more than about 4 s to `soak`. Of a slow scenario with several compositions, CI runs the
 # cheapest. Each subject keeps its cheapest scenario in CI, however long that takes.
 set(ci_scenarios
+  Architectures/ThinLinks.*
   Architectures/LateReturn.ARenewalYields*
   Architectures/LateReturn.ASiteThatCouldAsk*
   AheadAlone.WhatItCommittedIsNotReplacedByAClaimOfAnotherKind
@@ -86,6 +87,7 @@ set(ci_scenarios
   PaceIsCalm.WithSlowDisksInThreeSites
   PaceIsCalm.WithTwelveServersOnTwoCores
   PaceOfEntry.*
+  Neglect.*
   PaceOfLeaderSite.CannotDelayASiteByKeepingItsProposalsFromIt
   PaceOfLeaderSite.GainsAtMostItsAllowanceByThatWithTheDefaultWindow
   PaceOfLeaderSite.IsNotBlamedForUpdatesThatCameOutOfTurn
@@ -160,6 +162,11 @@ set(ci_scenarios
   WideViews/LyingSite.ThatStarvesAnotherIsReplaced/PbftOverSingle)
 
 set(soak_scenarios
+  SharedUplinks.*
+  Architectures/ThinLinks.ABystanderThatWithholdsDoesNotProlongAnOverload/*
+  Architectures/ThinLinks.LinksThatGain400msStillCarryTheLoad/Paxos
+  Architectures/ThinLinks.WithoutOffersABurstExceedsTheBoundOnBytes/*
+  Architectures/ThinLinks.AMinuteOfOverloadEndsWithItsLoad/*
   Architectures/LateReturn.ASiteIsReadmitted*
   Architectures/BadDay.ASiteThatReturns*
   Accountability.SitesAgreeOnTheGraph
@@ -291,6 +298,7 @@ set(soak_scenarios
   PaceIsCalm.WithSlowThresholdSignatures
   PaceIsCalm.WithTwelveServersOnTwoCoresForAMinute
   PaceOfEntry.ASlowServerDeposesNoLeaderSite
+  Neglect.OfAReturningSiteEndsForGood
   PaceOfLeaderSite.IsNotBlamedForOneSlowReceiver
   PaceOfLeaderSite.IsNotBlamedForSlowEntryServers
   PaceOfLeaderSite.ReplacesAPbftSiteThatDelaysEveryone

@@ -363,9 +363,9 @@ class Cluster:
         self._run("cut", *self._operator(), "--site", str(site), *(["--heal"] if heal else []),
                   timeout_s=20)
 
-    def run_as(self, client, verb, *arguments):
+    def run_as(self, client, verb, *arguments, timeout_s=20):
         return self._run(verb, "--keys", str(self.folder(f"client-{client}")), "--client", client,
-                         *arguments, timeout_s=20).stdout
+                         *arguments, timeout_s=timeout_s).stdout
 
     def check_alive(self):
         """Raises when a process ended that nobody ended."""

@@ -4,7 +4,8 @@ under Paxos, of three."""
 from collections.abc import Callable
 from dataclasses import replace
 
-from paper.figures import LATENCY, LINK_LIMIT, PROCESSOR, RATE, Curve, Experiment, Mark, Panel
+from paper.figures import (AMPLIFICATION, GOODPUT, LATENCY, LINK_LIMIT, PROCESSOR, RATE, RECOVERY,
+                           Curve, Experiment, Mark, Panel)
 from paper.points import Point
 
 STEWARD = Point("steward", "pbft", sites=3, servers=4, testbed="pairs")
@@ -113,6 +114,30 @@ def fast_links(quick: bool) -> Experiment:
         panels.append(Panel(f"Updates of {payload:,} bytes", "Mbit/s on each link", RATE,
                             with_limits(curves), logarithmic="xy"))
     return Experiment("Faster links", 2, panels)
+
+
+def overload(quick: bool) -> Experiment:
+    """The capacity is the rate of one link, because the leader site sends each update over each of
+    its links. The curves without offers are costly to simulate, so they have fewer points."""
+    def points(system: Point, loads: list[float], *options: str) -> dict[float, Point]:
+        thin = replace(system, latency_ms=25, rate_mbit=2, clients=72, payload=50_000)
+        return {load: replace(thin, options=("--overload=30", "--stated-rate=none",
+                                             f"--offered={load * thin.rate_mbit:g}Mbit/s", *options))
+                for load in loads}
+
+    curves = []
+    for colour, label, system in some_systems():
+        if system.wide == "pbft":
+            continue
+        curves.append(Curve(label, colour, points(system, [0.5, 10] if quick else [0.5, 1, 3, 10])))
+        if not quick:
+            curves.append(Curve(f"{label}, without offers", colour,
+                                points(system, [0.5, 10], "--no-offers"), dashed=True))
+    x_label = "offered load, in multiples of a link's rate"
+    panels = [Panel("Goodput", x_label, GOODPUT, curves, logarithmic="x"),
+              Panel("Bytes on all links", x_label, AMPLIFICATION, curves, logarithmic="xy"),
+              Panel("Recovery after the load", x_label, RECOVERY, curves, logarithmic="x")]
+    return Experiment("Overload: 3 sites of 4 servers, and unstated links of 2 Mbit/s", 3, panels)
 
 
 def batching(quick: bool) -> Experiment:

@@ -31,6 +31,10 @@ PROCESSOR = Metric("ms of the leader site for each update",
                    lambda one: one["per_update"]["processor_us"] / 1000)
 WIDE_BYTES = Metric("wide-area bytes for each update", lambda one: one["per_update"]["wide_bytes"])
 LINK_LIMIT = Metric(RATE.label, link_limit)
+GOODPUT = Metric("acknowledged kB per second", lambda one: one["goodput_bytes_per_s"] / 1000)
+RECOVERY = Metric("seconds", lambda one: one["recovery_us"] / 1e6)
+AMPLIFICATION = Metric("bytes for each acknowledged byte",
+                       lambda one: one["link_bytes_per_acknowledged_byte"])
 
 
 @dataclass

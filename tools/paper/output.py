@@ -5,7 +5,7 @@ import math
 import subprocess
 from pathlib import Path
 
-from paper.figures import LATENCY, RATE, Experiment, Panel, link_limit
+from paper.figures import LATENCY, RATE, RECOVERY, Experiment, Panel, link_limit
 from paper.points import BenchError, Figures, Point
 
 # Okabe and Ito's colours, which readers with any kind of colour vision can tell apart.
@@ -17,18 +17,28 @@ SETTINGS = ["wide", "local", "sites", "servers", "form", "costs", "testbed", "la
             "rate_mbit", "clients", "reads", "payload", "pause_s", "attack"]
 
 
+def numbers_of_steady_state(figures: Figures) -> dict[str, float]:
+    counted = figures["rounds"]["updates"] > 0
+    return {"requests_per_s": RATE.of(figures), "mean_latency_ms": LATENCY.of(figures),
+            "link_limit_per_s": link_limit(figures), "link_load": figures["link_load"],
+            "processor_load": figures["processor_load"], **figures["per_update"],
+            **{f"{kind}_rounds": figures["rounds"][kind] if counted else float("nan")
+               for kind in ("wide", "local")}}
+
+
+def numbers_of_overload(figures: Figures) -> dict[str, float]:
+    names = ["goodput_bytes_per_s", "failed_writes", "skipped_writes",
+             "link_bytes_per_acknowledged_byte", "link_bytes_per_sent_byte"]
+    return {name: figures[name] for name in names} | {"recovery_s": RECOVERY.of(figures)}
+
+
 def row_of(point: Point, figures: Figures) -> dict[str, object]:
     row: dict[str, object] = {name: getattr(point, name) for name in SETTINGS}
     executors = [f"executors = {point.executors}"] if point.executors else []
     copies = [f"--copies={point.copies}"] if point.copies else []
     row["settings"] = "; ".join([*executors, *copies, *point.ordering, *point.timeouts, *point.options])
-    counted = figures["rounds"]["updates"] > 0
-    numbers = {"requests_per_s": RATE.of(figures), "mean_latency_ms": LATENCY.of(figures),
-               "link_limit_per_s": link_limit(figures), "link_load": figures["link_load"],
-               "processor_load": figures["processor_load"], **figures["per_update"],
-               **{f"{kind}_rounds": figures["rounds"][kind] if counted else float("nan")
-                  for kind in ("wide", "local")}}
-    row |= {"bottleneck": figures["bottleneck"], "view_changes": figures["view_changes"]}
+    row |= {name: figures[name] for name in ("bottleneck", "recovered", "view_changes") if name in figures}
+    numbers = numbers_of_overload(figures) if "recovered" in figures else numbers_of_steady_state(figures)
     row |= {name: "" if value != value else f"{float(f'{value:.4g}'):g}"
             for name, value in numbers.items()}
     return row | {"commit": figures.get("commit", "")}

@@ -23,6 +23,7 @@ EXPERIMENTS: dict[str, Callable[[bool], Experiment]] = {
     "attacks": beyond.attacks,
     "sites": beyond.sites,
     "links": beyond.fast_links,
+    "overload": beyond.overload,
     "batching": beyond.batching,
 }
 

@@ -18,6 +18,7 @@ namespace {
 constexpr std::uint32_t kMostClientsOfSite = 2000;  // Servers accept 2,048 updates of one key.
 constexpr std::uint32_t kRsaBitsOfPapers = 1024;
 constexpr std::uint64_t kLeastDiskRate = 1'000'000;
+constexpr std::uint64_t kLeastLinkRate = 10'000;
 constexpr double kSaturated = 0.9;
 
 struct MeasureFlags {
@@ -36,8 +37,57 @@ struct MeasureFlags {
   std::string attack;
   double duration_s = 1;
   double pause_s = 0;
+  std::string link_rate;
+  std::string link_latency;
+  std::string stated_rate;
+  bool no_offers = false;
+  std::uint32_t slow_processors = 1;
+  double overload_s = 0;
+  std::string offered;
+  std::uint32_t processes = 1;
   bool json = false;
 };
+
+Result<std::uint64_t> rate_in(const char* flag, const std::string& text) {
+  const auto rate = config::parse_rate(text);
+  if (rate && *rate >= kLeastLinkRate) return *rate;
+  return bad_input(fmt::format("{} takes a rate of at least 10kbit/s, such as 2Mbit/s", flag));
+}
+
+Status set_links(const MeasureFlags& flags, TopologyConfig& topology) {
+  if (!flags.link_rate.empty()) {
+    const auto rate = rate_in("--link-rate", flags.link_rate);
+    if (!rate) return rate.error();
+    topology.wide.rate_bits_per_s = *rate;
+    for (LinkOverride& one : topology.overrides) one.link.rate_bits_per_s = *rate;
+  }
+  if (flags.link_latency.empty()) return {};
+  const auto latency = config::parse_duration(flags.link_latency);
+  if (!latency || *latency > 1s) {
+    return bad_input("--link-latency takes a time of at most 1s, such as 25ms");
+  }
+  topology.wide.latency = *latency;
+  for (LinkOverride& one : topology.overrides) one.link.latency = *latency;
+  return {};
+}
+
+Status misstate_links(const MeasureFlags& flags, TopologyConfig& topology,
+                      sim::MeasureOptions& options) {
+  if (flags.stated_rate.empty()) return {};
+  if (!topology.overrides.empty()) {
+    return bad_input(
+        "--stated-rate needs a cluster file whose links are all equal, or a --testbed");
+  }
+  if (!options.world.testbed) options.true_links = topology.wide;
+  if (flags.stated_rate == "none") {
+    topology.wide = {};
+    return {};
+  }
+  const auto rate = rate_in("--stated-rate", flags.stated_rate);
+  if (!rate) return rate.error();
+  topology.wide.rate_bits_per_s = *rate;
+  return {};
+}
 
 Status set_places(const MeasureFlags& flags, ClusterConfig& config, sim::WorldOptions& world) {
   if (flags.testbed.empty() && flags.places == 0 && flags.copies == 1) return {};
@@ -93,26 +143,32 @@ Status set_costs(const MeasureFlags& flags, ClusterConfig& config, sim::WorldOpt
   return {};
 }
 
-Result<sim::Measurement> measure(const MeasureFlags& flags) {
-  auto config = load_cluster_config(flags.cluster);
-  if (!config) return config.error();
-  if (flags.clients > kMostClientsOfSite * config->sites.size()) {
+// It also changes `config` as the flags say.
+Result<sim::MeasureOptions> options_of(const MeasureFlags& flags, ClusterConfig& config) {
+  if (!flags.offered.empty() && flags.overload_s == 0)
+    return bad_input("--offered needs --overload");
+  if (flags.clients > kMostClientsOfSite * config.sites.size()) {
     return bad_input(fmt::format("--clients: each site takes at most {}", kMostClientsOfSite));
   }
   sim::MeasureOptions options;
   sim::WorldOptions& world = options.world;
-  if (Status set = set_places(flags, *config, world); !set) return set.error();
-  if (Status set = set_costs(flags, *config, world); !set) return set.error();
+  world.workload.processes = flags.processes;
+  if (Status set = set_links(flags, config.topology); !set) return set.error();
+  if (Status set = set_places(flags, config, world); !set) return set.error();
+  if (Status set = set_costs(flags, config, world); !set) return set.error();
   world.cores = flags.cores;
   world.skips_spare_votes = true;
   world.workload.total_users = flags.clients;
   world.workload.read_percent = flags.reads;
   world.workload.payload_bytes = flags.payload;
-  world.workload.spread = 3 * longest_latency(*config);
+  world.workload.spread = 3 * longest_latency(config);
   world.workload.think = Duration(static_cast<std::int64_t>(flags.pause_s * 1e6));
   options.attack = flags.attack;
   options.duration = Duration(static_cast<std::int64_t>(flags.duration_s * 1e6));
-  return sim::measure(*config, options);
+  options.takes_offers = !flags.no_offers;
+  options.processor_slowdown = flags.slow_processors;
+  if (Status set = misstate_links(flags, config.topology, options); !set) return set.error();
+  return options;
 }
 
 const char* bottleneck_of(const sim::Measurement& found) {
@@ -195,11 +251,89 @@ void print_as_text(const sim::Measurement& found) {
   for (const std::string& violation : found.violations) fmt::print("VIOLATION {}\n", violation);
 }
 
-int run_measure(const MeasureFlags& flags) {
-  const auto found = measure(flags);
+void print_as_json(const sim::OverloadMeasurement& found) {
+  const sim::OverloadReport& report = found.report;
+  const nlohmann::json out = {
+      {"goodput_bytes_per_s", report.goodput_bytes_per_s},
+      {"failed_writes", report.failed_writes},
+      {"skipped_writes", report.skipped_writes},
+      {"recovered", report.has_recovered},
+      {"recovery_us", report.recovery.count()},
+      {"longest_light_wait_us", report.longest_light_wait.count()},
+      {"link_bytes_per_acknowledged_byte", report.link_bytes_per_acknowledged_byte()},
+      {"link_bytes_per_sent_byte", report.link_bytes_per_sent_byte()},
+      {"view_changes", found.view_changes},
+      {"replaced_for_slowness", found.replaced_for_slowness},
+      {"violations", found.violations}};
+  fmt::print("{}\n", out.dump(2));
+}
+
+void print_as_text(const sim::OverloadMeasurement& found) {
+  const sim::OverloadReport& report = found.report;
+  fmt::print("Goodput: {:.0f} kB/s; {} writes failed, and {} were skipped\n",
+             report.goodput_bytes_per_s / 1e3, report.failed_writes, report.skipped_writes);
+  fmt::print("{} {:.1f} s after the load; the longest light write took {:.1f} s\n",
+             report.has_recovered ? "Recovered" : "Not recovered", to_ms(report.recovery) / 1e3,
+             to_ms(report.longest_light_wait) / 1e3);
+  fmt::print("Bytes on links: {:.2f} for each acknowledged byte, {:.2f} for each byte sent\n",
+             report.link_bytes_per_acknowledged_byte(), report.link_bytes_per_sent_byte());
+  fmt::print("View changes: {}; leaders and links replaced for being slow: {}\n",
+             found.view_changes, found.replaced_for_slowness);
+  for (const std::string& violation : found.violations) fmt::print("VIOLATION {}\n", violation);
+}
+
+Result<sim::OverloadMeasurement> overload(const MeasureFlags& flags, const ClusterConfig& config,
+                                          const sim::MeasureOptions& options) {
+  if (flags.reads > 0 || flags.pause_s > 0) {
+    return bad_input("--overload takes neither --reads nor --pause; --offered sets its rate");
+  }
+  sim::HeavyLoad load{.writers = flags.clients, .value_bytes = flags.payload};
+  load.duration = Duration(static_cast<std::int64_t>(flags.overload_s * 1e6));
+  if (!flags.offered.empty()) {
+    const auto rate = rate_in("--offered", flags.offered);
+    if (!rate) return rate.error();
+    load.offered_bits_per_s = *rate;
+  }
+  return sim::measure_overload(config, options, load);
+}
+
+template <class Found>
+int print_outcome(const MeasureFlags& flags, const Result<Found>& found) {
   if (!found) return process::report(found.error());
   flags.json ? print_as_json(*found) : print_as_text(*found);
   return found->violations.empty() ? process::kExitOk : process::kExitError;
+}
+
+int run_measure(const MeasureFlags& flags) {
+  auto config = load_cluster_config(flags.cluster);
+  if (!config) return process::report(config.error());
+  const auto options = options_of(flags, *config);
+  if (!options) return process::report(options.error());
+  if (flags.overload_s > 0) return print_outcome(flags, overload(flags, *config, *options));
+  return print_outcome(flags, sim::measure(*config, *options));
+}
+
+void add_overload_options(process::Verb verb, MeasureFlags& flags) {
+  verb.add_option("--overload", flags.overload_s,
+                  "Write for this many seconds, and report the goodput, the bytes on\n"
+                  "links and the time to recover, instead of a steady state")
+      .between(1.0, 3600.0);
+  verb.add_option("--offered", flags.offered,
+                  "With --overload, begin writes at this total rate, as in 20Mbit/s.\n"
+                  "A write is skipped if all clients of its site are busy");
+  verb.add_option("--processes", flags.processes, "Processes that share the clients of each site")
+      .between(1, 64)
+      .show_default();
+}
+
+void add_link_options(process::Verb verb, MeasureFlags& flags) {
+  verb.add_option("--link-rate", flags.link_rate, "Replace the rate of the file's wide-area links");
+  verb.add_option("--link-latency", flags.link_latency, "Replace their one-way latency");
+  verb.add_option("--stated-rate", flags.stated_rate,
+                  "Tell the servers this rate instead of the true one. With 'none',\n"
+                  "they know neither the rate nor the latency");
+  verb.add_flag("--no-offers", flags.no_offers,
+                "Let every message carry its bodies, as in release 0.4");
 }
 
 void add_load_options(process::Verb verb, MeasureFlags& flags) {
@@ -254,6 +388,9 @@ void add_machine_options(process::Verb verb, MeasureFlags& flags) {
       .delimiter(',');
   verb.add_option("--sync", flags.sync, "Time for a disk to sync (default: 300us)");
   verb.add_option("--disk-rate", flags.disk_rate, "How fast a disk writes (default: 3.2Gbit/s)");
+  verb.add_option("--slow-processors", flags.slow_processors,
+                  "Make all processors this many times slower")
+      .between(1, 10000);
   verb.add_option("--cores", flags.cores,
                   "Let all servers share this many cores (default: one core each)")
       .between(1, 1024);
@@ -272,6 +409,8 @@ void add_measure(process::Verb app, int& exit_code) {
       "  steward measure --cluster examples/steward-3x4.toml --clients 300");
   process::add_cluster_option(verb, flags->cluster);
   add_load_options(verb, *flags);
+  add_overload_options(verb, *flags);
+  add_link_options(verb, *flags);
   add_machine_options(verb, *flags);
   verb.add_flag("--json", flags->json, "Print the report as JSON");
   verb.callback([flags, &exit_code] { exit_code = run_measure(*flags); });

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "sim/attacks/attacks_pace.h"
+#include "sim/cluster/transport.h"
 
 namespace steward::sim {
 namespace {
@@ -106,12 +107,17 @@ bool has_links(const World& world) {
 }
 
 // The last servers of a site hold no role at the start.
-bool corrupt_followers(World& world, StrategyPtr strategy) {
+std::vector<ServerId> last_servers(const World& world) {
   std::vector<ServerId> servers = first_servers(world, true);
   for (ServerId& id : servers) {
     const SiteConfig& site = world.config().sites[id.site];
     id.server = site.members() - 1 - (id.server - site.first_holder());
   }
+  return servers;
+}
+
+bool corrupt_followers(World& world, StrategyPtr strategy) {
+  const std::vector<ServerId> servers = last_servers(world);
   world.corrupt(servers, std::move(strategy));
   return !servers.empty();
 }
@@ -160,6 +166,17 @@ bool fail_disks_of_leaders(World& world) {
   return has_any;
 }
 
+// Only a server that holds a role has bodies of its own to keep back.
+template <BodyAttack kAttack>
+bool attack_exchange(World& world) {
+  const bool needs_role = kAttack == BodyAttack::kWithholds;
+  const std::vector<ServerId> servers =
+      needs_role ? first_servers(world, true) : last_servers(world);
+  world.corrupt(servers, std::vector<StrategyPtr>());
+  for (const ServerId id : servers) world.network().transport().attack(id, kAttack);
+  return !servers.empty() && world.config().sites.size() > 1;
+}
+
 struct SteadyAttack {
   const char* name;
   bool (*begin)(World&);  // False: the cluster does not tolerate it.
@@ -171,6 +188,8 @@ constexpr const char* kCrashingServers = "a site that tolerates a crash";
 constexpr const char* kByzantineServers = "a pbft site that tolerates a Byzantine server";
 constexpr const char* kByzantineLinks =
     "several sites under wide paxos or pbft, of which one tolerates a Byzantine server";
+constexpr const char* kByzantineSenders =
+    "several sites, of which one tolerates a Byzantine server";
 constexpr const char* kByzantineSites = "wide pbft that tolerates a Byzantine site";
 
 constexpr auto kSteadyAttacks = std::to_array<SteadyAttack>({
@@ -202,6 +221,16 @@ constexpr auto kSteadyAttacks = std::to_array<SteadyAttack>({
      "the leader site uses most of its timeout"},
     {"slow-disk", fail_disks_of_leaders, kCrashingServers, "leaders' disks are 300 times slower"},
     {"false-alarms", complain_falsely, kByzantineServers, "followers accuse correct holders"},
+    {"false-offers", attack_exchange<BodyAttack::kOffersAndWithholds>, kByzantineSenders,
+     "followers offer bodies and withhold them"},
+    {"withheld-bodies", attack_exchange<BodyAttack::kWithholds>, kByzantineSenders,
+     "forwarders withhold their bodies"},
+    {"late-bodies", attack_exchange<BodyAttack::kServesLate>, kByzantineSenders,
+     "followers offer bodies and serve them late"},
+    {"offer-flood", attack_exchange<BodyAttack::kFloodsOffers>, kByzantineSenders,
+     "followers send useless offers"},
+    {"request-flood", attack_exchange<BodyAttack::kFloodsRequests>, kByzantineSenders,
+     "followers send useless requests for bodies"},
 });
 
 }  // namespace

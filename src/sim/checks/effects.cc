@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "sim/exemptions.h"
 #include "wire/state.pb.h"
 
 namespace steward::sim {
@@ -22,10 +23,7 @@ bool has_route(const Bytes& encoded) {
   return message.ParseFromString(encoded) && message.has_route();
 }
 
-// A trusted node cannot tell padding from the parts of a state that it relays. The same holds for
-// the message in a detour.
-bool is_relayed(const step::Outgoing& message) {
-  if (message.kind == wire::KIND_DETOURED) return true;
+bool is_relayed_state(const step::Outgoing& message) {
   if (message.kind == wire::KIND_STATE) return has_route<wire::StateAnswer>(message.body);
   return message.kind == wire::KIND_STATE_REQUEST && has_route<wire::StateRequest>(message.body);
 }
@@ -42,7 +40,8 @@ Bytes padding(std::size_t bytes) {
 
 void Effects::server_stepped(ServerId server, const step::Output& output) {
   for (const step::Outgoing& outgoing : output.sends) {
-    if (is_relayed(outgoing)) continue;
+    const bool is_detoured = outgoing.kind == wire::KIND_DETOURED;
+    if (exemptions::may_carry_padding(is_detoured, is_relayed_state(outgoing))) continue;
     look_for_padding(server, "sends", outgoing.body);
     if (outgoing.attachment) look_for_padding(server, "sends", outgoing.attachment->encoded);
   }

@@ -64,7 +64,11 @@ std::string missing_voter(const World& world) {
   for (const epochs::Member& member : world.chain().current().members()) {
     Machine& host = world.cluster().host(member.key);
     if (!is_correct_member(world, member) || !host.running() || host.is_executor()) continue;
-    const wire::StatusReply& status = all[member.id] = host.server().status();
+    wire::StatusReply& status = all[member.id] = host.server().status();
+    // Under the Steward protocol, a server that asks for another representative keeps voting.
+    if (world.chain().current().config.wide == WideProtocol::kSteward) {
+      status.clear_local_changing();
+    }
     View& local_view = local_views[member.id.site];
     if (!status.local_changing()) local_view = std::max(local_view, status.local_view());
     if (!status.wide_changing()) wide_view = std::max(wide_view, status.wide_view());

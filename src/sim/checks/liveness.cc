@@ -115,8 +115,8 @@ Duration fairness_allowance(const ClusterConfig& config) {
   const TimeoutConfig& timeouts = config.timeouts;
   const std::int64_t faults = most_faults(config);
   const Duration site = faults * (timeouts.fair + timeouts.view_change);
-  if (config.sites.size() == 1) return 2 * timeouts.client_retry + site;
-  return 2 * timeouts.client_retry + kCrossings * (site + (2 * faults + 1) * timeouts.link);
+  if (config.sites.size() == 1) return timeouts.client_retry + site;
+  return timeouts.client_retry + kCrossings * (site + (2 * faults + 1) * timeouts.link);
 }
 
 namespace {

@@ -42,6 +42,12 @@ constexpr Duration kDebtsAreWatchedFor = 1s;
 constexpr std::uint32_t kSlowDiskTimes = 1024;
 constexpr std::uint32_t kSlowMachineTimes = 256;
 
+ClusterConfig with_true_links(const World& world) {
+  ClusterConfig config = world.config();
+  config.topology.wide = world.network().wide_links().value_or(config.topology.wide);
+  return config;
+}
+
 Duration time_for_one_update(const ClusterConfig& config) {
   constexpr std::uint32_t kBytesOfUpdate = 512;
   const OrderingConfig& ordering = config.ordering;
@@ -74,7 +80,7 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
   // saturation, so the streams also slow down to what the settings let the cluster carry.
   void aim_at(Duration goal) {
     goal_ = goal;
-    pause_ = std::max(pause_, streams_ * time_for_one_update(world_.config()));
+    pause_ = std::max(pause_, streams_ * time_for_one_update(with_true_links(world_)));
     counts_from_ = world_.now();
     latencies_.clear();
     best_.clear();
@@ -272,7 +278,7 @@ void demand_pace(World& world, Random random) {
   if (!has_faulty_server(world)) demand_no_new_debt(world);
   slow_down_a_holder(world, random);
   const Duration allowance =
-      allowance_of_path(world.config(), world.corruption().has_byzantine_site());
+      allowance_of_path(with_true_links(world), world.corruption().has_byzantine_site());
   streams->aim_at(allowance);
   const Duration patience = fairness_allowance(world.config()) + time_for_budgets(world.config());
   const Duration end = world.now() + patience;

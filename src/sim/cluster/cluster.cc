@@ -56,6 +56,7 @@ void Cluster::give_seat(ServerId id, Machine& host) {
   const auto seat = machines_.find(id);
   if (seat == machines_.end() || seat->second.get() == &host) return;
   seat->second->mend();
+  network_.transport().end_attack(id);
   std::swap(seat->second, *std::ranges::find(others_, &host, &std::unique_ptr<Machine>::get));
   if (auto twin = twins_.extract(id)) {
     former_twins_.push_back(std::move(twin.mapped().machine));

@@ -141,6 +141,8 @@ void Machine::start() {
                                " does not start: " + opened.error().message);
   }
   server_ = std::move(*opened);
+  network_.transport().start(self_, config());
+  signer_.emplace(identity_.signer);
   reception_.emplace(
       env_.admission.value_or(replica::Admission::client_limits(config(), self_.site)), env_.events,
       cpu_, [this](const std::string& what) {
@@ -186,6 +188,7 @@ bool Machine::abandons(step::Output& output) {
 void Machine::crash(Random& random) {
   if (!abandoned_) start_conditions_.reset();
   if (running() && !abandoned_ && server_->voting()) is_declared_restored_ = false;
+  if (running()) network_.transport().stop(self_);
   server_.reset();
   if (!abandoned_) memory_.reset();  // Otherwise the process only opens its store again.
   abandoned_ = false;
@@ -371,10 +374,11 @@ void Machine::transmit(step::Outgoing outgoing) {
     checker_->violation("persist before promise: server " + to_string(self_) +
                         " speaks before it is durable: " + *missing);
   }
+  const std::uint64_t computed = signer_->computed();
   const auto frame =
-      std::make_shared<const Bytes>(step::make_frame(outgoing, domain_, self_, *identity_.signer));
-  usage_.signatures += outgoing.sign ? 1 : 0;
-  const Duration cost = (outgoing.sign ? env_.costs.sign : Duration(0)) +
+      std::make_shared<const Bytes>(step::make_frame(outgoing, domain_, self_, *signer_));
+  usage_.signatures += signer_->computed() - computed;
+  const Duration cost = (signer_->computed() > computed ? env_.costs.sign : Duration(0)) +
                         hashing(env_.costs, frame->size()) +
                         env_.costs.send * std::ssize(outgoing.to);
   cpu_.run(

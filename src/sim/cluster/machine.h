@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 
+#include "crypto/caching_signer.h"
 #include "server/replica/epoch/start_conditions.h"
 #include "server/replica/heavy_keys.h"
 #include "server/replica/server.h"
@@ -145,7 +146,10 @@ class Machine {
   replica::Server& server() { return *server_; }  // while running
 
   // A machine that stands still and keeps its memory; what reaches it waits, up to a bound.
-  void pause(bool paused) { cpu_.pause(paused); }
+  void pause(bool paused) {
+    cpu_.pause(paused);
+    network_.transport().pause(self_, paused);
+  }
   void slow_cpu(std::uint32_t times) { cpu_.set_slowness(times); }
   void slow_disk(std::uint32_t times) { disk_.set_slowness(times); }
   // What its clock counts of the time that passes, for timers set from now on.
@@ -239,6 +243,7 @@ class Machine {
   bool abandoned_ = false;  // a step of this run, so that it takes no further one
   std::uint64_t reloads_ = 0;
   std::unique_ptr<replica::Server> server_;
+  std::optional<crypto::CachingSigner> signer_;   // of its last run
   std::optional<Reception> reception_;            // while it runs
   std::optional<replica::HeavyKeys> heavy_keys_;  // likewise, if it throttles
   std::optional<EventQueue::EventId> pause_ends_;

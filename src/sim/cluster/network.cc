@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t kFramingBytes = 4;            // the length before each frame
 constexpr std::size_t kMaxBacklogBytes = 32 << 20;  // waiting on one link; more is dropped
+constexpr SiteId kNoSite = ~SiteId{0};              // in the names of a testbed's links
 
 std::size_t frame_bytes(const Frame& frame) { return frame->size() + kFramingBytes; }
 
@@ -25,7 +26,12 @@ Network::Network(const ClusterConfig& config, EventQueue& events, Random random,
     : config_(config),
       events_(events),
       random_(random),
-      deliver_(std::move(deliver)),
+      transport_(
+          config, events,
+          [this](ServerId from, const bodies::Output::Send& send) {
+            carry({from, send.to, send.frame, send.stays_behind});
+          },
+          std::move(deliver)),
       deliver_damaged_(std::move(deliver_damaged)),
       first_of_site_(1, 0) {
   for (const SiteConfig& site : config.sites) {
@@ -42,15 +48,28 @@ bool Network::is_wide(ServerId from, ServerId to) const {
 std::pair<Network::LinkName, LinkConfig> Network::describe_link(ServerId from, ServerId to) const {
   if (!is_wide(from, to)) return {{from, to}, config_.topology.local};
   if (!testbed_) {
-    return {{{from.site, 0}, {to.site, 0}}, config_.topology.between(from.site, to.site)};
+    return {{{from.site, 0}, {to.site, 0}},
+            wide_links_.value_or(config_.topology.between(from.site, to.site))};
   }
   const std::size_t link = testbed_->route(from, to).link;
-  const ServerId nobody{~SiteId{0}, static_cast<ServerIndex>(link)};
-  return {{nobody, nobody}, {Duration(0), testbed_->link_rates[link], 0}};
+  const ServerId nobody{kNoSite, static_cast<ServerIndex>(link)};
+  return {{nobody, nobody}, wide_links_.value_or(LinkConfig{0s, testbed_->link_rates[link], 0})};
+}
+
+void Network::set_wide_links(const LinkConfig& link) {
+  wide_links_ = link;
+  for (auto& [name, one] : links_) {
+    const bool is_local = name.first.site == name.second.site && name.first.site != kNoSite;
+    if (is_local || (testbed_ && name.first.site != kNoSite)) continue;
+    one.config = link;
+    one.shaper.set_link(link);
+    one.with_bulk.set_link(link);
+  }
 }
 
 Duration Network::route_latency(ServerId from, ServerId to) const {
-  return testbed_ && is_wide(from, to) ? testbed_->route(from, to).latency : Duration(0);
+  return testbed_ && !wide_links_ && is_wide(from, to) ? testbed_->route(from, to).latency
+                                                       : Duration(0);
 }
 
 Network::Link& Network::link_between(ServerId from, ServerId to) {
@@ -96,7 +115,7 @@ std::optional<Duration> Network::carry_for_client(ServerId from, ServerId to, st
   if (!is_wide(from, to)) return events_.now() + config_.topology.local.latency;
   Link& link = link_between(from, to);
   count(link, from, to, bytes + kFramingBytes);
-  return occupy(link, from, to, bytes + kFramingBytes, 1);
+  return occupy(link, from, to, bytes + kFramingBytes, 1, false);
 }
 
 std::optional<Duration> Network::carry_question(ServerId from, ServerId to, std::size_t bytes) {
@@ -160,7 +179,7 @@ void Network::change_pace() {
       const Carried& carried = one->second.carried;
       if (one->second.leaves <= events_.now()) continue;
       events_.cancel(one->second.arrives);
-      const auto arrival = pass(link, carried.from, carried.to, frame_bytes(carried.frame));
+      const auto arrival = pass(link, carried);
       if (arrival) {
         wait(link, one->first, *arrival);
       } else {
@@ -208,44 +227,60 @@ void Network::heal() {
 }
 
 // A slow link is one on which everything is longer.
-std::optional<Duration> Network::pass(Link& link, ServerId from, ServerId to, std::size_t bytes) {
+std::optional<Duration> Network::pass(Link& link, const Carried& carried) {
+  const ServerId from = carried.from;
+  const ServerId to = carried.to;
   const bool slow = !slow_.empty() && !spares(from, to);
   const std::size_t times = slow ? std::max(times_slower(from), times_slower(to)) : 1;
-  return occupy(link, from, to, bytes, times);
+  return occupy(link, from, to, frame_bytes(carried.frame), times, carried.stays_behind);
 }
 
 std::optional<Duration> Network::occupy(Link& link, ServerId from, ServerId to, std::size_t bytes,
-                                        std::size_t times) {
+                                        std::size_t times, bool stays_behind) {
   auto arrival = link.with_bulk.pass(events_.now(), bytes * times);
-  if (bytes < wire::kBulkBytes) arrival = link.shaper.pass(events_.now(), bytes * times);
+  if (bytes < wire::kBulkBytes && !stays_behind) {
+    arrival = link.shaper.pass(events_.now(), bytes * times);
+  }
   if (arrival) *arrival += route_latency(from, to);
   return arrival;
 }
 
 void Network::send(ServerId from, ServerId to, const Frame& frame) {
+  link_between(from, to);  // Its seed does not depend on which messages are lost.
+  if (lost_ && lost_(from, to, *frame)) {
+    ++dropped_;
+    return;
+  }
+  // The protocols that send several copies have no exchange of bodies.
+  if (testbed_ && testbed_->copies > 1) return carry({from, to, frame});
+  transport_.send(from, to, frame);
+}
+
+void Network::carry(const Carried& carried) {
+  const ServerId from = carried.from;
+  const ServerId to = carried.to;
   Link& link = link_between(from, to);
-  const std::size_t bytes = frame_bytes(frame);
-  const bool lost = lost_ && lost_(from, to, *frame);
-  if (lost || is_cut(from, to) || link.backlog_bytes + bytes > kMaxBacklogBytes) {
+  const std::size_t bytes = frame_bytes(carried.frame);
+  if (is_cut(from, to) || link.backlog_bytes + bytes > kMaxBacklogBytes) {
     ++dropped_;
     return;
   }
   if (from.site != to.site) wide_bytes_[{from.site, to.site}] += bytes;
   count(link, from, to, bytes);
   const bool spared = spares(from, to);
-  const auto arrival = pass(link, from, to, bytes);
+  const auto arrival = pass(link, carried);
   const bool is_repeated =
-      testbed_ && testbed_->copies > 1 && is_wide(from, to) && is_site_data(frame);
+      testbed_ && testbed_->copies > 1 && is_wide(from, to) && is_site_data(carried.frame);
   for (std::uint32_t copy = 1; is_repeated && copy < testbed_->copies; ++copy) {
     count(link, from, to, bytes);
-    pass(link, from, to, bytes);
+    pass(link, carried);
   }
   if (!arrival || (!spared && random_.chance(faults_.loss_ppm))) {
     ++dropped_;
     return;
   }
-  arrive(link, from, to, frame, *arrival);
-  if (!spared && random_.chance(faults_.duplicate_ppm)) arrive(link, from, to, frame, *arrival);
+  arrive(link, carried, *arrival);
+  if (!spared && random_.chance(faults_.duplicate_ppm)) arrive(link, carried, *arrival);
 }
 
 // Some bits of one byte turned over.
@@ -259,17 +294,15 @@ Frame Network::damage(const Frame& frame) {
   return copy;
 }
 
-void Network::arrive(Link& link, ServerId from, ServerId to, const Frame& frame, Duration when) {
-  const bool spared = spares(from, to);
-  bool damaged = false;
-  if (!spared) {
+void Network::arrive(Link& link, Carried carried, Duration when) {
+  if (!spares(carried.from, carried.to)) {
     if (faults_.jitter > Duration(0)) when += random_.between(Duration(0), faults_.jitter);
     if (random_.chance(faults_.spike_ppm)) when += random_.between(Duration(0), faults_.spike);
-    damaged = random_.chance(faults_.corrupt_ppm);
+    carried.damaged = random_.chance(faults_.corrupt_ppm);
   }
-  link.backlog_bytes += frame_bytes(frame);
+  link.backlog_bytes += frame_bytes(carried.frame);
   max_backlog_bytes_ = std::max(max_backlog_bytes_, link.backlog_bytes);
-  Carried carried{from, to, damaged ? damage(frame) : frame, damaged};
+  if (carried.damaged) carried.frame = damage(carried.frame);
   if (slow_.empty() && link.waiting.empty()) {
     events_.at(when, [this, &link, carried = std::move(carried)] { land(link, carried); });
     return;
@@ -289,7 +322,7 @@ void Network::land(Link& link, const Carried& carried) {
     return;
   }
   ++delivered_;
-  deliver_(carried.from, carried.to, carried.frame);
+  transport_.arrive(carried.from, carried.to, carried.frame);
 }
 
 }  // namespace steward::sim

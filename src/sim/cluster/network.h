@@ -15,6 +15,7 @@
 #include "common/ids.h"
 #include "net/shaper.h"
 #include "sim/cluster/testbed.h"
+#include "sim/cluster/transport.h"
 #include "sim/event_queue.h"
 #include "sim/random.h"
 #include "steward/cluster_config.h"
@@ -43,6 +44,13 @@ class Network {
 
   void use_testbed(Testbed testbed) { testbed_ = std::move(testbed); }  // before the first message
   bool is_wide(ServerId from, ServerId to) const;  // whether they are in different places
+
+  // From now on, all links between sites are like this, whatever the cluster file says. heal()
+  // leaves them so. What they have already taken arrives as it would have.
+  void set_wide_links(const LinkConfig& link);
+  std::optional<LinkConfig> wide_links() const { return wide_links_; }
+
+  Transport& transport() { return transport_; }
 
   void send(ServerId from, ServerId to, const Frame& frame);
   // When a message between a server and a client arrives; nullopt if it is lost. The client is
@@ -91,6 +99,7 @@ class Network {
     ServerId from;
     ServerId to;
     Frame frame;
+    bool stays_behind = false;  // It does not overtake large frames.
     bool damaged = false;
   };
   struct Waiting {
@@ -117,10 +126,11 @@ class Network {
   bool spares(ServerId from, ServerId to) const;
   std::uint32_t times_slower(ServerId server) const;
   Frame damage(const Frame& frame);
-  std::optional<Duration> pass(Link& link, ServerId from, ServerId to, std::size_t bytes);
+  std::optional<Duration> pass(Link& link, const Carried& carried);
   std::optional<Duration> occupy(Link& link, ServerId from, ServerId to, std::size_t bytes,
-                                 std::size_t times);
-  void arrive(Link& link, ServerId from, ServerId to, const Frame& frame, Duration when);
+                                 std::size_t times, bool stays_behind);
+  void carry(const Carried& carried);
+  void arrive(Link& link, Carried carried, Duration when);
   void wait(Link& link, std::uint64_t number, Duration arrival);
   void land(Link& link, const Carried& carried);
   void change_pace();
@@ -128,10 +138,11 @@ class Network {
   const ClusterConfig& config_;
   EventQueue& events_;
   Random random_;
-  const Deliver deliver_;
+  Transport transport_;
   const Deliver deliver_damaged_;
   NetworkFaults faults_;
   std::optional<Testbed> testbed_;
+  std::optional<LinkConfig> wide_links_;
   std::map<LinkName, Link> links_;
   std::vector<std::size_t> first_of_site_;  // the number of each site's first server, and the count
   std::vector<Link*> link_of_pair_;         // by those numbers; null before its first use

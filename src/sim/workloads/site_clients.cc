@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include "client/cluster_options.h"
@@ -20,7 +19,6 @@ namespace {
 constexpr std::uint64_t kCounters = 8;
 constexpr Duration kPauseAfterFailure{100'000};
 constexpr std::size_t kSmallUpdateBytes = 5 << 10;  // docs/protocols/clients.md#limits
-constexpr std::size_t kAnswersToForgetDelay = 8;
 constexpr std::size_t kMostOperators = 8;
 constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
 
@@ -259,15 +257,11 @@ std::vector<Duration> SiteClients::longest_waits() const {
 
 Duration SiteClients::waited(const User& user) const {
   const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
-  // A client pauses for long only during the faults, or for some answers after a slow one.
-  const auto recent =
-      std::span(update_latencies_)
-          .last(std::min(update_latencies_.size(), kAnswersToForgetDelay * users_.size()));
-  const auto is_slow = [this](Duration one) { return one >= env_.config.timeouts.client_retry; };
-  if (user.asked >= watched_since_ && std::ranges::none_of(recent, is_slow)) return wait;
   const Duration allowed = fairness_allowance(env_.config);
-  const Duration pause =
+  Duration pause =
       exemptions::time_to_repeat(env_.config, user.payload.size() <= kSmallUpdateBytes);
+  // Only a request from the time of the faults can have backed off beyond its client's estimate.
+  if (user.asked >= watched_since_) pause = std::min(pause, user.extra_delay);
   return wait <= allowed + pause ? std::min(wait, allowed) : wait;
 }
 
@@ -294,6 +288,7 @@ void SiteClients::ask(std::size_t index) {
     user.payload = wire::pack_of({user.payload, between, user.payload});
   }
   client::Client& client = clients_[index % clients_.size()];
+  user.extra_delay = client.extra_delay();
   client::Output output;
   if (user.reading) {
     client.query(user.payload, user.seen, index, workload_.deadline, output);
@@ -370,6 +365,15 @@ void SiteClients::order(Bytes payload, Completed completed, bool packed) {
   client::Output output;
   clients_.front().submit(std::move(payload), token, workload_.deadline, output, packed);
   perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::submit_as(std::size_t writer, Bytes payload, Duration deadline, Done done) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {payload, true, with_result(std::move(done)), env_.events.now()};
+  client::Client& client = clients_[writer % clients_.size()];
+  client::Output output;
+  client.submit(std::move(payload), token, deadline, output);
+  perform(client, std::move(output));
 }
 
 void SiteClients::query(Bytes payload, Done done) {

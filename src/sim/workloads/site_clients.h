@@ -76,6 +76,8 @@ class SiteClients {
   // An operator of this site asks or gives an order, whose outcome the checker looks at like all.
   using Done = std::function<void(const Result<Bytes>& result)>;
   void submit(Bytes payload, Done done, bool packed = false);
+  // Writers are dealt out to the processes in turn.
+  void submit_as(std::size_t writer, Bytes payload, Duration deadline, Done done);
   void query(Bytes payload, Done done);
   void raise_rules(Rules rules, Done done);
   void restore(Bytes step, Done done);
@@ -118,6 +120,7 @@ class SiteClients {
     bool is_tracked = false;  // The payload is in the form for a cluster with accountability.
     bool waiting = false;
     Duration asked{0};
+    Duration extra_delay{0};  // of its client when it asked
     Duration longest{0};
     Sequence seen = 0;
     std::uint64_t request = 0;  // as in Hops
