@@ -14,7 +14,7 @@ Transport::Transport(const ClusterConfig& config, EventQueue& events, Carry carr
 
 void Transport::start(ServerId server, const ClusterConfig& config) {
   Host& host = hosts_[server];
-  ++host.processes;
+  if (++host.processes > 1) pause(server, false);
   if (host.is_older || config.sites.size() == 1 ||
       config.sites[server.site].is_executor(server.server)) {
     return;
@@ -32,7 +32,8 @@ void Transport::stop(ServerId server) {
 
 void Transport::pause(ServerId server, bool is_paused) {
   Host& host = hosts_[server];
-  host.is_paused = is_paused;
+  // The pause of one machine must not stop another that has the same id.
+  host.is_paused = is_paused && host.processes == 1;
   for (const auto& [from, frame] : std::exchange(host.unread, {})) arrive(from, server, frame);
 }
 
