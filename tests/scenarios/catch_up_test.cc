@@ -428,8 +428,9 @@ TEST_F(TrustedCatchUp, SurvivesRestartsOfNodesAndExecutorsAndTheLossOfADisk) {
   expect_to_count();
 }
 
+// The load is high enough that the nodes cannot execute their whole backlog without the executors.
 TEST_F(TrustedCatchUp, TakesANewerStateIfTheExecutorsLoseTheInstalledOne) {
-  make({"", 50}, LocalProtocol::kTrusted);
+  make({"", 70}, LocalProtocol::kTrusted);
   ASSERT_NO_FATAL_FAILURE(miss_and_return());
   ASSERT_TRUE(nodes_install());
   strike<Wipe>(three_from(3));
