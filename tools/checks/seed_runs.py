@@ -16,7 +16,7 @@ from pathlib import Path
 from checks.journal import Journal, digest_of
 from checks.tree import ROOT
 
-MOST_ADDRESS_BYTES = 3_500_000_000
+MOST_ADDRESS_BYTES = 4_500_000_000
 # A run's own budget counts events, so it cannot end a loop within one event. This limit does.
 MOST_PROCESSOR_SECONDS = 1800
 ENDED_FROM_OUTSIDE = (signal.SIGHUP, signal.SIGINT, signal.SIGKILL, signal.SIGTERM)
