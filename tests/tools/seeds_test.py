@@ -18,7 +18,7 @@ from checks.sweeps import SHARES, TimeShares, fresh_runs, sweeps_of  # noqa: E40
 # A seed draws "even" or "odd", so only a forced draw gives a run both. Each draw is also a feature
 # and a probe. The file `orders` says what particular seeds do.
 MOCK = f"#!{sys.executable} -S" + """
-import json, os, signal, sys
+import json, os, resource, signal, sys
 here, words = os.path.dirname(__file__), sys.argv
 if "--probes" in words:
     for name in ("even", "odd"):
@@ -36,7 +36,7 @@ if order == "killed":
 if order == "rebuilt":
     os.utime(__file__)
 if order == "grow":
-    bytearray(4 << 30)
+    bytearray(resource.getrlimit(resource.RLIMIT_AS)[0])
 forced = [words[at + 1] for at, word in enumerate(words) if word == "--draw"]
 draws = sorted({("even", "odd")[int(seed) % 2], *forced})
 print(json.dumps({
