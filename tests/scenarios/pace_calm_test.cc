@@ -288,6 +288,16 @@ TEST_F(PaceIsCalm, BesideAFollowerThatKeepsLargeUpdatesFromTheLeader) {
   expect_calm();
 }
 
+TEST_F(PaceIsCalm, WhileTheWindowsForBodiesGrowOnLongLinks) {
+  ClusterConfig config = test_cluster(3, 3, LocalProtocol::kPaxos);
+  config.topology.wide = {.latency = 300ms, .rate_bits_per_s = 100'000'000};
+  WorldOptions options = with_users(6);
+  options.workload.payload_bytes = 40'000;
+  begin(config, options);
+  run(6s);
+  expect_nobody_replaced();
+}
+
 // A forwarder loses a whole window, as when its connections are reset.
 TEST_F(PaceIsCalm, AfterAShortLossOnABusyLink) {
   ClusterConfig config = test_cluster(3, 3, LocalProtocol::kPaxos);

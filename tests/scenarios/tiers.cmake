@@ -84,6 +84,7 @@ set(ci_scenarios
   PaceFromVersion7.LeavesNoServerAloneWhoseTermEndedJustBeforeTheRaise
   PaceIsCalm.WhenAByzantineServerUrgesOneImpatientServerToLeave
   PaceIsCalm.WhenAWholeSiteIsAwayForLessThanTheLinkTimeout
+  PaceIsCalm.WhileTheWindowsForBodiesGrowOnLongLinks
   PaceIsCalm.WithSlowDisksInThreeSites
   PaceIsCalm.WithTwelveServersOnTwoCores
   PaceOfEntry.*

@@ -15,6 +15,8 @@ constexpr Duration kLookAtLeaderSiteEvery = 20ms;
 constexpr Duration kLookAtStalledLeaderSiteEvery = 250ms;
 constexpr std::size_t kMostTimedLateUpdates = 1024;
 constexpr std::uint32_t kBytesOfSmallUpdate = 256;
+// The time for one full batch has no slack for a `wide_rate` that is too high.
+constexpr std::uint64_t kHighestTrustedRate = 10'000'000;
 
 // The log holds two checkpoint intervals.
 bool has_short_log(const OrderingConfig& ordering) {
@@ -38,9 +40,12 @@ std::uint64_t saturating_updates(const OrderingConfig& ordering) {
 // A saturated leader site needs only the time until it is excused again. With more, a faulty one
 // could buy seconds by gathering small updates in a large batch. An assumed rate is too uncertain.
 Duration time_for_batches(const OrderingConfig& ordering, const Transit& transit) {
-  return transit.times().across(transit.times().rate() == 0
-                                    ? transit.expected_bytes()
-                                    : transit.expected_bytes_for(saturating_updates(ordering)));
+  const wire::BulkTimes& times = transit.times();
+  const Duration for_all = times.across(transit.expected_bytes());
+  if (times.rate() == 0) return for_all;
+  const std::size_t bytes = transit.expected_bytes_for(saturating_updates(ordering));
+  const std::uint64_t rate = std::min(times.rate(), kHighestTrustedRate);
+  return std::min(for_all, wire::BulkTimes::within(bytes) + Duration(bytes * 8'000'000 / rate));
 }
 
 }  // namespace

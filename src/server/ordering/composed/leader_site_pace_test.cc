@@ -8,7 +8,8 @@ namespace {
 // Site 0 leads, and a round trip takes no time, so the allowance is 48 beats. The budget is 4 s.
 class LeaderSitePaceTest : public PacePartTest {
  protected:
-  LeaderSitePaceTest() : PacePartTest({1, 1}, four_pbft_sites()) {}
+  explicit LeaderSitePaceTest(const ClusterConfig& config = four_pbft_sites())
+      : PacePartTest({1, 1}, config) {}
 
   void on_timer(step::TimerClass timer_class) override {
     if (timer_class == step::TimerClass::kLeaderSitePace) pace_.on_timer(now_);
@@ -107,6 +108,35 @@ TEST_F(LeaderSitePaceTest, DoesNothingInVersion7) {
   run(5s);
   EXPECT_TRUE(box_.output().sends.empty());
 }
+
+class LeaderSitePaceAtRate : public LeaderSitePaceTest,
+                             public ::testing::WithParamInterface<std::uint64_t> {
+ protected:
+  LeaderSitePaceAtRate() : LeaderSitePaceTest(with_stated_rate()) {}
+
+  static ClusterConfig with_stated_rate() {
+    ClusterConfig config = four_pbft_sites();
+    config.topology.wide.rate_bits_per_s = GetParam() * 1'000'000;
+    return config;
+  }
+};
+
+TEST_P(LeaderSitePaceAtRate, ALargeBatchOfSmallUpdatesGetsAboutHalfASecond) {
+  forward(1);
+  run(1s);  // The echoes need a few turns.
+  router_.on_answered(key_of(update(1)));
+  run(200ms);
+  shared_.transit.saw(300);
+  shared_.transit.saw_event(250'000);
+  const Duration before = debt();
+  forward(2);
+  run(600ms);
+  EXPECT_LE(debt(), before);
+  run(400ms);
+  EXPECT_GT(debt(), before);
+}
+
+INSTANTIATE_TEST_SUITE_P(Megabits, LeaderSitePaceAtRate, ::testing::Values(10U, 100U));
 
 }  // namespace
 }  // namespace steward::ordering

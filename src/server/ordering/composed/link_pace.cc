@@ -1,6 +1,7 @@
 #include "server/ordering/composed/link_pace.h"
 
 #include <algorithm>
+#include <bit>
 #include <functional>
 #include <tuple>
 #include <utility>
@@ -17,6 +18,20 @@ constexpr Duration kLongestCoveredTime = Timeline::kRemembered - 1s;
 constexpr Duration kAnswerIsAwaitedFor = 1s;
 constexpr std::int64_t kBeatsBetweenQuestions = 100;
 constexpr Duration kRarestQuestions = 750ms;
+
+// A pair first offers the bodies beyond its window, which about doubles in each round trip
+// (docs/protocols/bodies.md#sending). It also offers what it repeats after a loss. A faulty pair
+// can raise both arguments, so both have limits.
+Duration time_for_offers(std::uint64_t bytes, Duration round_trip) {
+  constexpr std::uint64_t kFirstWindowBytes = 32 << 10;
+  constexpr std::uint64_t kMostBytes = 4 << 20;
+  // A forwarder repeats its oldest messages at two timeouts, and then the others.
+  constexpr std::int64_t kRoundsOfRepeats = 3;
+  const std::uint64_t windows = std::min(bytes, kMostBytes) / kFirstWindowBytes;
+  if (windows == 0) return Duration(0);
+  const auto doublings = static_cast<std::int64_t>(std::bit_width(windows));
+  return (doublings + kRoundsOfRepeats) * std::min<Duration>(round_trip, 1s);
+}
 
 }  // namespace
 
@@ -49,6 +64,7 @@ void LinkPace::finish_step(bool is_current) {
       link.schedule = LinkSchedule(epoch_.cluster, site);
       continue;
     }
+    link.most_bytes = std::max<std::uint64_t>(link.most_bytes, state.queued_bytes());
     const LinkConfig& path = epoch_.cluster.topology.between(epoch_.self.site, site);
     link.schedule.follow({state, machine_.latest_ack(), shared_.signing, box_.now(), grace,
                           site::blink::bytes_that_fill(path)});
@@ -74,10 +90,12 @@ void LinkPace::follow_pair(SiteId site, Outgoing& link) {
   link.has_kept_forwarder = was_slow && replaced.forwarders == link.replaced.forwarders;
   link.abstains_until.reset();
   link.replaced = replaced;
+  link.most_bytes = 0;
   link.schedule = LinkSchedule(epoch_.cluster, site);
   for (Witness& witness : link.witnesses) {
     witness.debt.on_replaced(was_slow);
     witness.asked = 0;
+    witness.forgiven = Duration(0);
   }
 }
 
@@ -130,7 +148,18 @@ void LinkPace::on_answer(ServerId from, const wire::LinkAnswer& answer) {
   const Duration before = std::exchange(witness.round_trip, took).value_or(took);
   const Duration outage = witness.was_silent ? witness.span : std::chrono::abs(took - before);
   const Duration missed = std::min<std::uint32_t>(answer.missed(), kSamples) * witness.step;
-  witness.debt.pass(witness.span, std::max(missed - outage, Duration(0)));
+  const Duration late = std::max(missed - outage, Duration(0));
+  const Duration for_offers = time_for_offers(link->second.most_bytes, std::min(took, before));
+  const Duration forgiven = std::clamp(for_offers - witness.forgiven, Duration(0), late);
+  if (forgiven > Duration(0)) probe<"a pair is forgiven the round trips of offers">();
+  witness.forgiven += forgiven;
+  // The same time never repays both, so a faulty pair gains nothing in the long run.
+  if (late == Duration(0) && witness.debt.amount() == Duration(0)) {
+    const auto repaid =
+        std::chrono::duration_cast<Duration>(witness.span * Debt::Terms().repayment);
+    witness.forgiven -= std::min(witness.forgiven, repaid);
+  }
+  witness.debt.pass(witness.span, late - forgiven);
 }
 
 const Debt& LinkPace::confirmed_debt(SiteId site, const Outgoing& link) const {

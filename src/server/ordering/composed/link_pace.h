@@ -44,6 +44,7 @@ class LinkPace {
     Duration span{0};                         // So much time lay between the last two questions.
     std::optional<Duration> round_trip = {};  // of the last answer
     bool was_silent = false;                  // It has not answered the question before this one.
+    Duration forgiven{0};                     // for offers, and not yet repaid
   };
   struct Outgoing {
     LinkSchedule schedule;
@@ -52,6 +53,7 @@ class LinkPace {
     std::uint64_t voted_generation = 0;
     bool has_kept_forwarder = false;  // The last pair was slow, and had the same forwarder.
     std::optional<Duration> abstains_until = {};
+    std::uint64_t most_bytes = 0;  // So much has awaited acknowledgement at once under this pair.
   };
 
   void follow_pair(SiteId site, Outgoing& link);

@@ -1,7 +1,9 @@
 #include "server/ordering/composed/link_pace.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <tuple>
 
 #include "protocol/site/machine_timers.h"
 #include "server/ordering/testing/pace_part_test.h"
@@ -23,7 +25,12 @@ class LinkPaceTest : public PacePartTest {
       if (to.site == 1) asked_.emplace_back(to.server, box_.now());
       const auto due = question.messages_size() - std::ranges::count(question.messages(), 0U);
       if (lying_.contains(to)) answer(to, question.id(), ~0U);
-      answer(to, question.id(), lacking_.contains(to) ? static_cast<std::uint32_t>(due) : 0);
+      const auto missed = lacking_.contains(to) ? static_cast<std::uint32_t>(due) : 0;
+      answers_.emplace(box_.now() + round_trip_, std::tuple(to, question.id(), missed));
+    }
+    while (!answers_.empty() && answers_.begin()->first <= box_.now()) {
+      const auto [from, id, missed] = answers_.extract(answers_.begin()).mapped();
+      answer(from, id, missed);
     }
   }
 
@@ -34,14 +41,17 @@ class LinkPaceTest : public PacePartTest {
     pace_.on_answer(from, message);
   }
   // The site signs a proposal, which no other site acknowledges.
-  void propose() {
-    receive_shares(execute({site::testing::event_of_update(update(1).encoded)}).signing.value());
+  void propose(std::size_t bytes = 1) {
+    const Bytes encoded = update(1, Bytes(bytes, 'x')).encoded;
+    receive_shares(execute({site::testing::event_of_update(encoded)}).signing.value());
   }
 
   LinkPace pace_{epoch_, machine_, shared_, votes_, box_};
   bool is_current_ = true;
   std::set<ServerId> lacking_;  // These servers have received nothing.
   std::set<ServerId> lying_;
+  Duration round_trip_{0};
+  std::multimap<Duration, std::tuple<ServerId, std::uint64_t, std::uint32_t>> answers_;
   std::vector<std::pair<ServerIndex, Duration>> asked_;  // in site 1
 };
 
@@ -86,6 +96,33 @@ TEST_F(LinkPaceTest, VotesOnceWhenTwoReceiversHaveWaitedForAWholeBudget) {
   const wire::SlowHolder slow = shared_status().replaced().at(0);
   EXPECT_EQ(std::tuple(slow.role(), slow.site(), slow.server(), slow.peer()),
             std::tuple(wire::ROLE_LINK, 1U, 0U, 0U));
+}
+
+TEST_F(LinkPaceTest, ForgivesEachPairTheRoundTripsOfItsOffers) {
+  round_trip_ = 300ms;
+  lacking_ = {{1, 0}, {1, 3}};
+  propose(150'000);
+  for (int pair = 0; pair < 2; ++pair) {
+    run(4s);
+    EXPECT_TRUE(take_sent(wire::KIND_TIMER_EXPIRED).empty());
+    run(2500ms);
+    const auto vote = body_of<wire::TimerExpired>(take_sent(wire::KIND_TIMER_EXPIRED).at(0));
+    execute({site::testing::event_of_timeout(vote.timer(), vote.generation())});
+  }
+}
+
+TEST_F(LinkPaceTest, ForgivesAgainOnlyAfterALongPunctualTime) {
+  round_trip_ = 300ms;
+  propose(150'000);
+  for (const Duration punctual : {1s, 60s, 1s}) {
+    lacking_.clear();
+    run(punctual);
+    EXPECT_EQ(debt_of(pace_), 0ms);
+    lacking_ = {{1, 0}, {1, 1}, {1, 2}, {1, 3}};
+    run(1s);
+  }
+  run(500ms);
+  EXPECT_GT(debt_of(pace_), 0ms);
 }
 
 TEST_F(LinkPaceTest, NeitherOneReceiverOfEachSiteNorUnaskedAnswersCauseDebt) {
