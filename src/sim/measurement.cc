@@ -16,8 +16,11 @@ constexpr Duration kLongestPhase = 120s;
 constexpr std::uint32_t kWarmUpRounds = 2;
 // Several leaders and links may have to time out, one after the other.
 constexpr std::uint32_t kWarmUpRoundsAfterFailover = 24;
-// By then, an attacker has lost its role, or has found the delay at which its debt stays constant.
+// By then, most attackers have lost their role, or have found a delay that adds no more debt.
 constexpr Duration kWarmUpUnderAttack = 10s;
+// A failover disturbs the clients for a few seconds, and a short measurement would show only that.
+constexpr Duration kFailoverIsFeltFor = 3s;
+constexpr Duration kMeasuredAroundFailover = 10s;
 constexpr Duration kRestBeforeOverload = 2s;
 constexpr Duration kWarmUpOfSlowProcessors = 10s;
 constexpr Duration kPromptOnSlowProcessors = 5s;
@@ -171,6 +174,26 @@ std::uint64_t count_slow_holders(World& world) {
   return sum;
 }
 
+// This changes whenever a leader is replaced, or a link for being slow.
+std::uint64_t count_failovers(World& world) {
+  return count_view_changes(world) + count_slow_holders(world);
+}
+
+// Returns the count of the failovers that are too old to disturb a measurement of slow attackers.
+std::optional<std::uint64_t> warm_up(World& world, const MeasureOptions& options) {
+  std::optional<std::uint64_t> failovers;
+  if (options.attack.empty()) {
+    run_rounds(world, kWarmUpRounds, options.world.workload.spread);
+  } else if (is_timing_attack(options.attack)) {
+    world.after(kWarmUpUnderAttack - kFailoverIsFeltFor,
+                [&] { failovers = count_failovers(world); });
+    run_rounds(world, kWarmUpRounds, kWarmUpUnderAttack);
+  } else {
+    run_rounds(world, kWarmUpRoundsAfterFailover, kWarmUpUnderAttack);
+  }
+  return failovers;
+}
+
 Result<std::unique_ptr<World>> start_world(const ClusterConfig& config,
                                            const MeasureOptions& options) {
   auto made = World::make(config, options.world);
@@ -212,14 +235,12 @@ Result<Measurement> measure(const ClusterConfig& config, const MeasureOptions& o
   if (!made) return made.error();
   World& world = **made;
   world.start_clients();
-  if (options.attack.empty()) {
-    run_rounds(world, kWarmUpRounds, options.world.workload.spread);
-  } else {
-    run_rounds(world, is_timing_attack(options.attack) ? kWarmUpRounds : kWarmUpRoundsAfterFailover,
-               kWarmUpUnderAttack);
-  }
+  const auto failovers = warm_up(world, options);
   const Reading begin(world);
   run_rounds(world, options.rounds, options.duration);
+  if (failovers && *failovers != count_failovers(world)) {
+    world.run_for(std::max(begin.at + kMeasuredAroundFailover - world.now(), Duration(0)));
+  }
   const Reading end(world);
 
   Measurement out;

@@ -103,6 +103,18 @@ TEST(Measurement, RefusesAnAttackThatTheClusterDoesNotTolerate) {
   EXPECT_FALSE(measure(test_cluster(3, 3, LocalProtocol::kPaxos), options).ok());
 }
 
+TEST(Measurement, LastsTenSecondsIfASlowAttackerIsReplacedLate) {
+  ClusterConfig config = test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft);
+  MeasureOptions options = with_writers(4);
+  options.attack = "stalling-site";
+  for (const Duration budget : {2s, 8s}) {
+    config.timeouts.wide_view_change = budget;
+    const Measurement found = measured(config, options);
+    EXPECT_EQ(found.view_changes, 1U);
+    EXPECT_EQ(found.measured >= 10s, budget == 8s);
+  }
+}
+
 OverloadReport overload_of_single_servers(const HeavyLoad& load) {
   MeasureOptions options;
   options.true_links = {25ms, 1'000'000, 0};
