@@ -1,6 +1,7 @@
 #include "protocol/site/relays.h"
 
 #include "common/probe.h"
+#include "protocol/site/wide_status.h"
 #include "wire/agreement.pb.h"
 
 namespace steward::site {
@@ -31,7 +32,7 @@ void Relays::ask(Sequence known) {
   body.mutable_status()->set_committed(known);
   body.mutable_status()->set_asks_for_relays(true);
   for (const auto& [site, link] : links_.all()) {
-    links_.send(site, wire::LEAF_MESSAGE, body.SerializeAsString());
+    links_.send(site, wire::LEAF_MESSAGE, encode_for_sites(body));
   }
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "protocol/site/testing/machine_parts.h"
+#include "protocol/site/wide_status.h"
 
 namespace steward::site {
 namespace {
@@ -15,7 +16,7 @@ class RelaysTest : public testing::MachinePartsTest {
   bool has_asked() {
     return std::ranges::any_of(flush(), [](const SiteLinks::Output& output) {
       wire::AgreementMessage body;
-      return body.ParseFromString(output.message.body) && body.status().asks_for_relays();
+      return decode_from_site(output.message.body, body) && body.status().asks_for_relays();
     });
   }
 

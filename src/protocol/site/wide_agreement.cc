@@ -12,6 +12,7 @@
 #include "protocol/site/proposal_limits.h"
 #include "protocol/site/wide_ballot.h"
 #include "protocol/site/wide_proofs.h"
+#include "protocol/site/wide_status.h"
 #include "wire/bulk.h"
 #include "wire/limits.h"
 #include "wire/wide_limits.h"
@@ -137,7 +138,7 @@ bool WideAgreement::shows_next(const wire::SiteData& data) const {
 void WideAgreement::on_message(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out) {
   auto message = std::make_shared<agreement::Message>();
   message->from = data.site();
-  if (!message->body.ParseFromString(leaf.body())) {
+  if (!decode_from_site(leaf.body(), message->body)) {
     return rejections_.increment(counters::kBadWideMessage);
   }
   if (carries_batch(message->body)) {
@@ -440,7 +441,7 @@ void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loo
 
 void WideAgreement::transmit(agreement::Send send, std::deque<agreement::Event>& loopback) {
   const Rules rules = application_.rules();
-  const Bytes body = send.body.SerializeAsString();
+  const Bytes body = encode_for_sites(send.body);
   // A message that is too large would block everything behind it on the link (config/rules.cc).
   const bool is_passed_on = send.body.has_view_change() && rules.has(Feature::kBoundedSiteOutput);
   const std::size_t most = is_passed_on ? limits::kMaxWideViewChangeBytes : kMaxWideBodyBytes;
