@@ -12,9 +12,9 @@ constexpr Duration kTransitTick = 100ms;
 // So many large updates are expected for one that was seen.
 constexpr std::size_t kMoreOfTheSame = 8;
 constexpr Duration kUpdateIsRecentFor = 10s;
-// A few dozen updates of this size fill a thin link. The exchange of bodies then lets each crossing
-// queue for half a second, and an update needs up to four.
-constexpr std::size_t kQueueingUpdateBytes = 4 << 10;
+// An update of this size is a body. The exchange of bodies lets each crossing of a full link queue
+// for half a second, and an update needs up to four.
+constexpr std::size_t kQueueingUpdateBytes = 2 << 10;
 constexpr Duration kTimeInQueues = 2s;
 // Stands for all servers of other sites, as this server does for those of its own.
 constexpr ServerId kElsewhere{UINT32_MAX, 0};
@@ -85,11 +85,12 @@ std::size_t Transit::expected_bytes_for(std::size_t updates) const {
 }
 
 Duration Transit::time_for_queues(Duration timeout) const {
-  if (largest_update_ < kQueueingUpdateBytes || box_.now() >= largest_update_until_) return 0s;
+  if (box_.now() >= queues_until_) return 0s;
   return std::max<Duration>(kTimeInQueues - timeout, 0s);
 }
 
 void Transit::saw(std::size_t bytes) {
+  if (bytes >= kQueueingUpdateBytes) queues_until_ = box_.now() + kUpdateIsRecentFor;
   if (bytes >= largest_update_ || box_.now() >= largest_update_until_) {
     largest_update_ = bytes;
     largest_update_until_ = box_.now() + kUpdateIsRecentFor;

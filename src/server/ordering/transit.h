@@ -63,6 +63,7 @@ class Transit {
   Duration expected_until_{0};
   std::size_t largest_update_ = 0;
   Duration largest_update_until_{0};  // by the clock of the steps
+  Duration queues_until_{0};          // by the same clock
   std::optional<step::TimerChange> to_draw_out_;
   std::set<step::TimerId> drawn_out_;
 };

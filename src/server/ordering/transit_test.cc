@@ -41,6 +41,17 @@ TEST_F(TransitTest, OnlyAShortTimeoutGetsTimeForQueues) {
   EXPECT_EQ(transit_.time_for_queues(3s), 0s);
 }
 
+TEST_F(TransitTest, EachUpdateThatIsABodyRenewsTheTimeForQueues) {
+  transit_.saw(50'000);
+  box_.set_time(box_.now() + 9s);
+  transit_.saw(2048);
+  box_.set_time(box_.now() + 9s);
+  transit_.saw(300);
+  EXPECT_EQ(transit_.time_for_queues(200ms), 1800ms);
+  box_.set_time(box_.now() + 1s);
+  EXPECT_EQ(transit_.time_for_queues(200ms), 0s);
+}
+
 TEST_F(TransitTest, ExtendsATimerOnlyOnce) {
   EXPECT_FALSE(transit_.draws_out(5, 0ms));
   EXPECT_TRUE(transit_.draws_out(5, 1s));
