@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "net/bodies/messages.h"
 #include "net/test_cluster.h"
 #include "wire/limits.h"
 
@@ -130,6 +131,24 @@ TEST_F(ExchangeOverLinks, GarbageIsDroppedAndCounted) {
     EXPECT_EQ(at(kSender).frames_from(id).size(), 1U);
   }
   EXPECT_TRUE(eventually([&] { return at(kSender).peer(kRemote).flow.dropped_frames == 2; }));
+}
+
+// Only the answers meet the emulated delay, so they all stay in their queue.
+TEST_F(ExchangeOverLinks, TinyAnswersBeyondTheLimitOfAQueueAreDropped) {
+  constexpr std::uint64_t kLimit = 65'536;
+  constexpr std::uint64_t kExcess = 1'000;
+  start(kRemote);
+  cluster_.config.topology.shape = true;
+  cluster_.config.topology.wide = {3600s, 0, 0};
+  start(kSender);
+  ASSERT_TRUE(agree(kSender, kRemote));
+  const Bytes mark = *bodies::encode(bodies::Type::kMark, std::uint64_t{1});
+  for (std::uint64_t i = 0; i < kLimit + kExcess; ++i) at(kRemote).send(kSender, mark);
+  ASSERT_TRUE(crosses(kRemote, kSender, "last"));
+  // A word of the link itself may hold a place for a moment.
+  const PeerStats stats = at(kSender).peer(kRemote);
+  EXPECT_GE(stats.dropped_frames, kExcess);
+  EXPECT_LT(stats.dropped_frames, 2 * kExcess);
 }
 
 TEST_F(ExchangeOverLinks, SmallFramesThatFillAnEmulatedLinkAreMeasured) {
