@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <limits>
 #include <utility>
 
 #include "client/query_ids.h"
@@ -150,9 +149,10 @@ void Client::order(RequestId id, Request& request, Output& out) {
   out.to_sign.push_back({id, update.SerializeAsString()});
 }
 
-// Also by what was sent after it, which shares its links.
+// Later requests share its links. No load is light if its copies would cross to every other site.
 void Client::weigh(Request& request) const {
-  if (request.payload.size() <= kLightBytes || payload_bytes_ <= kLightLoadBytes) return;
+  const bool is_light = options_.trust.sites().size() == 1 && payload_bytes_ <= kLightLoadBytes;
+  if (request.payload.size() <= kLightBytes || is_light) return;
   const auto patience = std::min<std::size_t>(1 + payload_bytes_ / kBytesInT0, kMaxPatience);
   request.patience = std::max(request.patience, static_cast<std::uint32_t>(patience));
 }
@@ -166,8 +166,7 @@ void Client::update_signed(RequestId id, wire::SignedUpdate update, Output& out)
 
 void Client::send_update(RequestId id, Request& request, Output& out) {
   ServerList to = servers_.all_connected();
-  const bool heavy = request.patience > 0;
-  const bool to_one = !request.refuser && (request.attempts == 0 || heavy);
+  const bool to_one = !request.refuser && (request.attempts == 0 || request.patience > 0);
   if (to_one && !request.was_sent) {
     servers_.end_update(id, false);  // in an earlier session
     request.chosen = servers_.begin_update(id, request.session, request.payload.size());
@@ -236,6 +235,11 @@ bool Client::ask_for_missing_replies(RequestId id, Request& request, Output& out
     return options_.trust.takes_updates(one) ? repliers.contains(one)
                                              : request.refusals.contains(one);
   });
+  // A site without any reply probably lags behind a full link, which copies would only fill more.
+  std::set<std::size_t> sites = {0};
+  for (const ServerIndex one : repliers) sites.insert(options_.trust.site_of(one));
+  const auto may_lag = [&](ServerIndex s) { return !sites.contains(options_.trust.site_of(s)); };
+  if (can_wait) std::erase_if(to, may_lag);
   if (to.empty()) return false;
   steward::probe<"client asks for missing replies">();
   if (request.chosen) servers_.failed(*request.chosen);
@@ -459,12 +463,6 @@ void Client::end_refused(RequestId id, const Request& request, Output& out) {
   complete(id, request.refusals.error(options_.trust), 0, out);
 }
 
-void Client::skip_to(std::uint64_t session) {
-  if (session <= next_session_) return;
-  const std::uint64_t room = std::numeric_limits<std::uint64_t>::max() - session;
-  next_session_ = session + std::min(options_.sessions_apart, room);
-}
-
 void Client::query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out) {
   if (const auto wait = wire::SignalWait::of(reply.id())) {
     return signals_.on_reply(from, wait->signal, reply, {options_, servers_, out});
@@ -537,8 +535,10 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
 }
 
 void Client::connected(ServerIndex server, Output& out) {
-  const bool needed = !options_.trust.are_quorum(reachable());
-  if (server >= options_.trust.servers() || !servers_.connect(server)) return;
+  if (server >= options_.trust.servers()) return;
+  const bool is_near = options_.trust.site_of(server) == 0;
+  const bool needed = is_near && !options_.trust.are_quorum(reachable());
+  if (!servers_.connect(server)) return;
   signals_.on_connected(server, {options_, servers_, out});
   const bool reads_wait = !floor_.sequence() && !requests_.empty();
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
@@ -590,9 +590,8 @@ void Client::disconnected(ServerIndex server, Output& out) {
     const bool is_suspect = request.waits > 0 || options_.trust.sites().size() > 1;
     if (request.chosen == server && is_suspect) servers_.failed(server);
     // Nobody else has it: do not wait for the timer.
-    if (request.sent_to.erase(server) != 0 && request.sent_to.empty()) {
-      send_update(id, request, out);
-    }
+    const bool had_it = request.sent_to.erase(server) != 0;
+    if (had_it && request.sent_to.empty()) send_update(id, request, out);
   }
 }
 

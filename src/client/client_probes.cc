@@ -1,6 +1,7 @@
 // How a client finds out where the servers stand.
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "client/client.h"
@@ -121,6 +122,12 @@ void Client::begin(Output& out) {
     out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
     order(id, requests_.at(id), out);
   }
+}
+
+void Client::skip_to(std::uint64_t session) {
+  if (session <= next_session_) return;
+  const std::uint64_t room = std::numeric_limits<std::uint64_t>::max() - session;
+  next_session_ = session + std::min(options_.sessions_apart, room);
 }
 
 // Sessions may expire while they are not used. Only who knows a recent sequence can tell that this

@@ -119,5 +119,41 @@ TEST_F(AllSites, ALargeUpdateIsRepeatedToADifferentSiteEachTime) {
   EXPECT_EQ(sites.size(), 4U);
 }
 
+TEST_F(AllSites, AnUpdateOfAFewKilobytesIsRepeatedToOneServerAtATime) {
+  submit(5'000);
+  const TimerId retry = out_.timers.back().timer;
+  out_ = {};
+  client_.timer_fired(retry, out_);
+  ASSERT_EQ(out_.sends.size(), 1U);
+  EXPECT_TRUE(out_.sends[0].message.has_update());
+  EXPECT_EQ(out_.sends[0].to.size(), 1U);
+}
+
+TEST_F(AllSites, MissingRepliesToALargeUpdateAreNotSoughtInSilentSites) {
+  submit(100'000);
+  const TimerId retry = out_.timers.back().timer;
+  wire::ClientMessage message;
+  wire::Reply& reply = *message.mutable_reply();
+  reply.set_client("key");
+  reply.set_session(1);
+  reply.set_timestamp(1);
+  reply.set_outcome(wire::OUTCOME_EXECUTED);
+  for (const ServerIndex from : {0U, 1U, 9U}) client_.received(from, message, out_);
+  for (int period = 0; period < 2; ++period) client_.timer_fired(retry, out_);
+  EXPECT_EQ(out_.sends.back().to, (ServerList{2, 3, 8, 10, 11}));
+}
+
+TEST_F(AllSites, AfterAnOutageOnlyTheOwnSiteGetsCopiesOfALargeUpdate) {
+  submit(100'000);
+  for (ServerIndex server = 0; server < 16; ++server) client_.disconnected(server, out_);
+  out_ = {};
+  for (ServerIndex server = 0; server < 16; ++server) client_.connected(server, out_);
+  ServerList receivers;
+  for (const Send& send : out_.sends) {
+    receivers.insert(receivers.end(), send.to.begin(), send.to.end());
+  }
+  EXPECT_EQ(receivers, (ServerList{0, 1, 2, 3}));
+}
+
 }  // namespace
 }  // namespace steward::client
