@@ -258,6 +258,13 @@ TEST_F(BackedOffClient, OnlyAPromptUpdateOfItsSizeOvertakesALargeOne) {
   EXPECT_EQ(copies_during(7 * kT0), ServerList{});
 }
 
+TEST_F(BackedOffClient, AStreamOfAnswersDoesNotRepeatAStuckUpdateEachTime) {
+  first_ = submit(kLarge / 4);
+  copies_during(kT0);
+  for (int answer = 0; answer < 100; ++answer) complete_another(kLarge / 6, kT0 / 20);
+  EXPECT_LE(copies_.size(), 6U * 4U);  // Each server gets at most one copy in each T0.
+}
+
 TEST_F(BackedOffClient, OnlyAPromptAnswerToALargeRepeatLetsOneOtherGo) {
   const std::vector burst = {submit(kLarge), submit(kLarge), submit(kLarge), submit(kLarge)};
   pass(8 * kT0);
