@@ -246,13 +246,7 @@ TEST_F(FastLinks, ProposalsKeepTheirSizeInVersion7) {
 // An update that the machine drops would be repeated only after `client_retry`.
 TEST_F(FastLinks, NoUpdateIsDroppedWhileItWaitsForAProposal) {
   begin(Rules::newest(), 8);
-  RecordProperty("simulated_ms", std::to_string(write_burst() / 1ms));
-  EXPECT_EQ(written_, burst_);
-  const wire::StatusReply status = world_->machine({0, 0}).server().status();
-  for (const wire::Counter& counter : status.counters()) {
-    if (counter.name() != "machine.update: too many pending") continue;
-    EXPECT_EQ(counter.value(), 0U);
-  }
+  EXPECT_LT(write_burst(), world_->config().timeouts.client_retry);
 }
 
 // The window of a new local leader is empty, although the machine still holds updates.

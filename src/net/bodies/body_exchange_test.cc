@@ -158,6 +158,25 @@ TEST_F(Bodies, AFalseClaimIsWaitedForOnce) {
   }
 }
 
+TEST_F(Bodies, AClaimThatIsServedAtOnceDiscreditsNoSender) {
+  const Bytes claimed = test_update(1, kLarge);
+  send(kFirst, test_frame({claimed}));
+  run_for(50ms);
+  arrive(kNeighbour, kTarget, *encode(Type::kRequest, std::vector{name_of(claimed)}));
+  arrive(kNeighbour, kTarget, *encode(Type::kBody, BytesView(claimed)));
+  run_for(2s);
+
+  constexpr std::size_t kBytes = 900'000;
+  link_bytes = 0;
+  const FramePtr frame = test_frame({test_update(2, kBytes)});
+  send(kFirst, frame);
+  run_for(10ms);
+  send(kSecond, frame);
+  run_for(2500ms);
+  EXPECT_EQ(delivered[kSecond], std::vector{*frame});
+  EXPECT_LT(link_bytes, kBytes * 3 / 2);
+}
+
 TEST_F(Bodies, ABodyFromTheOwnSiteCompletesAFrame) {
   loses = [](ServerId from, BytesView) { return from == kTarget; };
   const FramePtr frame = test_frame({test_update(1, kLarge)});

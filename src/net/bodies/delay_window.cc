@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "wire/windows.h"
+
 namespace steward::bodies {
 namespace {
 
@@ -16,13 +18,20 @@ constexpr Duration kGuessedRoundTrip = 200ms;
 constexpr Duration kLongestUnstatedRoundTrip = 1s;
 constexpr int kRiseDivisor = 100;
 
+// Buffers exceed their usual size only for links that are stated to carry that much more in a round
+// trip. A first burst would wait several round trips for the window to grow so far.
+std::size_t first_window_bytes(const Options& options) {
+  constexpr std::size_t kUsualBufferBytes = 4 * wire::kBaseWindowBytes;
+  return kFirstWindowBytes + std::max(options.buffer_bytes, kUsualBufferBytes) - kUsualBufferBytes;
+}
+
 }  // namespace
 
-DelayWindow::DelayWindow(Duration queueing, Duration stated_round_trip)
+DelayWindow::DelayWindow(Duration queueing, const Options& options)
     : queueing_(queueing),
-      max_least_(std::max(stated_round_trip, kLongestUnstatedRoundTrip)),
-      least_(std::max(stated_round_trip, kGuessedRoundTrip)),
-      bytes_(kFirstWindowBytes) {}
+      max_least_(std::max(options.stated_round_trip, kLongestUnstatedRoundTrip)),
+      least_(std::max(options.stated_round_trip, kGuessedRoundTrip)),
+      bytes_(first_window_bytes(options)) {}
 
 // A quick sample shows only that the link carries at least so much, so it never lowers the window.
 void DelayWindow::add_sample(Duration now, std::size_t bytes, Duration delay) {

@@ -4,12 +4,13 @@
 #include <cstddef>
 
 #include "common/time.h"
+#include "net/bodies/body_exchange.h"
 
 namespace steward::bodies {
 
 class DelayWindow {
  public:
-  DelayWindow(Duration queueing, Duration stated_round_trip);
+  DelayWindow(Duration queueing, const Options& options);
 
   // A transfer has ended after `delay`. When it began, `bytes` were in flight, including its own.
   void add_sample(Duration now, std::size_t bytes, Duration delay);

@@ -6,7 +6,7 @@ namespace steward::bodies {
 namespace {
 
 TEST(DelayWindow, HoldsWhatTheLinkCarriesWithinTheTarget) {
-  DelayWindow window(500ms, 0s);
+  DelayWindow window(500ms, {});
   window.add_sample(1s, 100'000, 100ms);
   EXPECT_EQ(window.bytes(), 600'000U);
   window.add_sample(1s, 3000, 100ms);
@@ -16,7 +16,7 @@ TEST(DelayWindow, HoldsWhatTheLinkCarriesWithinTheTarget) {
 }
 
 TEST(DelayWindow, FollowsADelayThatHasGrownButNotWithoutLimit) {
-  DelayWindow window(500ms, 0s);
+  DelayWindow window(500ms, {});
   window.add_sample(0s, 3000, 50ms);
   for (Duration now = 1s; now <= 40s; now += 1s) window.add_sample(now, 3000, 850ms);
   EXPECT_GT(window.target(), 850ms);

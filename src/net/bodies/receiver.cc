@@ -40,7 +40,7 @@ Duration price_of(std::size_t bytes) {
 }  // namespace
 
 Receiver::Source::Source(const Options& options)
-    : frames(options.buffer_bytes), window(kRequestQueueing, options.stated_round_trip) {}
+    : frames(options.buffer_bytes), window(kRequestQueueing, options) {}
 
 void Receiver::on_offer(ServerId from, BytesView content) {
   source_of(from).frames.add(content, store_);
@@ -56,7 +56,8 @@ void Receiver::on_body(Duration now, ServerId from, const BodyPtr& body, bool is
     if (std::exchange(request.is_claimed, false) && now - request.sent_at < kLongestPatience) {
       is_awaited_by_site = true;
     }
-    if (peer == from) settle(now, source, body->name(), is_served);
+    // A server of this site chooses when it claims a body, so its speed says nothing about others.
+    if (peer == from) settle(now, source, body->name(), is_served && from.site != self_.site);
   }
   if (is_awaited_by_site && from.site != self_.site) to_share_.push_back(body);
 }

@@ -21,7 +21,7 @@ constexpr std::size_t kMaxMarks = 4096;
 }  // namespace
 
 Sender::Sender(ServerId peer, const Options& options, BodyStore& store)
-    : peer_(peer), store_(store), window_(kQuickQueueing, options.stated_round_trip) {}
+    : peer_(peer), store_(store), window_(kQuickQueueing, options) {}
 
 void Sender::send(Duration now, FramePtr frame, const std::vector<BytesView>& places,
                   const std::vector<BodyPtr>& bodies, Output& out) {
