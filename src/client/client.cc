@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "client/heavy_updates.h"
 #include "client/query_ids.h"
 #include "client/timers.h"
 #include "common/probe.h"
@@ -15,11 +16,6 @@ namespace {
 constexpr std::uint32_t kMaxDoublings = 3;   // of T0
 constexpr std::uint32_t kProbeAttempts = 4;  // before updates go without their answers
 constexpr std::uint32_t kMaxPatience = 1 << kMaxDoublings;
-
-// An update is heavy when it is above the first, and all that is under way above the second.
-constexpr std::size_t kLightBytes = 4 << 10;
-constexpr std::size_t kLightLoadBytes = 64 << 10;
-constexpr std::size_t kBytesInT0 = 512 << 10;  // that a slow cluster is thought to order
 
 bool is_anothers(const wire::Reply& reply, const Options& options) {
   return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
@@ -149,11 +145,10 @@ void Client::order(RequestId id, Request& request, Output& out) {
   out.to_sign.push_back({id, update.SerializeAsString()});
 }
 
-// Later requests share its links. No load is light if its copies would cross to every other site.
+// Later requests count too, because they share its links.
 void Client::weigh(Request& request) const {
-  const bool is_light = options_.trust.sites().size() == 1 && payload_bytes_ <= kLightLoadBytes;
-  if (request.payload.size() <= kLightBytes || is_light) return;
-  const auto patience = std::min<std::size_t>(1 + payload_bytes_ / kBytesInT0, kMaxPatience);
+  const auto patience = std::min<std::size_t>(
+      patience_for(options_.trust, request.payload.size(), payload_bytes_), kMaxPatience);
   request.patience = std::max(request.patience, static_cast<std::uint32_t>(patience));
 }
 
@@ -213,6 +208,7 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
   ++request.waited;
   weigh(request);
   if (ask_for_missing_replies(id, request, out)) return;
+  const auto earlier_sends = std::ssize(out.sends);
   if (keeps_waiting(request, out)) {
     request.looked = servers_.now();
     return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
@@ -220,6 +216,8 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
   if (request.chosen) servers_.failed(*request.chosen);
   ++request.attempts;
   send_update(id, request, out);
+  // A probe that went ahead of each copy could take the server's last room for it every time.
+  std::reverse(out.sends.begin() + earlier_sends, out.sends.end());
 }
 
 // A reply suggests that the others know the outcome too. It may be false, so each server's counts
@@ -238,7 +236,9 @@ bool Client::ask_for_missing_replies(RequestId id, Request& request, Output& out
   // A site without any reply probably lags behind a full link, which copies would only fill more.
   std::set<std::size_t> sites = {0};
   for (const ServerIndex one : repliers) sites.insert(options_.trust.site_of(one));
-  const auto may_lag = [&](ServerIndex s) { return !sites.contains(options_.trust.site_of(s)); };
+  const auto may_lag = [&](ServerIndex one) {
+    return options_.trust.takes_updates(one) && !sites.contains(options_.trust.site_of(one));
+  };
   if (can_wait) std::erase_if(to, may_lag);
   if (to.empty()) return false;
   steward::probe<"client asks for missing replies">();

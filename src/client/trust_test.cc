@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "client/client.h"
+#include "client/heavy_updates.h"
 
 namespace steward::client {
 namespace {
@@ -141,6 +142,14 @@ TEST_F(AllSites, MissingRepliesToALargeUpdateAreNotSoughtInSilentSites) {
   for (const ServerIndex from : {0U, 1U, 9U}) client_.received(from, message, out_);
   for (int period = 0; period < 2; ++period) client_.timer_fired(retry, out_);
   EXPECT_EQ(out_.sends.back().to, (ServerList{2, 3, 8, 10, 11}));
+}
+
+TEST(HeavyUpdates, ALightLoadIsRepeatedToAllUnlessSingleCopiesReachTheResultsOfOtherSites) {
+  const SiteTrust plain{4, {2, 3}};
+  const SiteTrust trusted{3, {2, 2}, 3};
+  EXPECT_EQ(patience_for(Trust({plain}), 5'000, 5'000), 0U);
+  EXPECT_EQ(patience_for(Trust({plain, plain, plain, plain}, {2, 3}), 5'000, 5'000), 1U);
+  EXPECT_EQ(patience_for(Trust({plain, trusted, trusted, trusted}, {2, 3}), 5'000, 5'000), 0U);
 }
 
 TEST_F(AllSites, AfterAnOutageOnlyTheOwnSiteGetsCopiesOfALargeUpdate) {
