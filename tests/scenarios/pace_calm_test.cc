@@ -211,8 +211,15 @@ TEST_F(PaceIsCalm, WithAThousandClientsInThreeSites) {
   expect_the_rate_of_version_7(test_cluster(3, 4), with_users(1000), 2s);
 }
 
+// Version 9 adds echoes between the sites, which take 1.5% of these two cores.
 TEST_F(PaceIsCalm, WithAThousandClientsOnTwoCores) {
-  expect_the_rate_of_version_7(test_cluster(3, 4), on_two_cores(1000), 10s);
+  WorldOptions without_echoes = on_two_cores(1000);
+  without_echoes.rules = kVersionWithoutPace + 1;
+  expect_the_rate_of_version_7(test_cluster(3, 4), without_echoes, 10s);
+  begin(test_cluster(3, 4), on_two_cores(1000));
+  run(600ms);
+  EXPECT_GE(ratio_in(10s), 0.97 - 0.015);
+  expect_calm();
 }
 
 TEST_F(PaceIsCalm, WithPausesInOneSite) { expect_calm_with_pauses(test_cluster(1, 4), 10s); }
