@@ -216,8 +216,10 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
 
 void IntegratedOrdering::on_core_timer(step::TimerName timer) {
   const bool judges_leader = timer.number != hierarchy::TimeOuts::kTick;
-  const Duration more = std::max(transit_.times().across(transit_.expected_bytes()),
-                                 transit_.time_for_queues(epoch_.cluster.timeouts.view_change));
+  const Duration t1 = epoch_.cluster.timeouts.view_change;
+  const Duration more =
+      std::max({transit_.times().across(transit_.expected_bytes()), transit_.time_for_queues(t1),
+                catch_up_.is_served_during_fetch() ? t1 : Duration(0)});
   if (transit_.draws_out(timer.id(), judges_leader ? more : 0s)) return;
   if (judges_leader && skips_leaders()) {  // Too few others skip the same leaders.
     last_leaders_.stop_skipping();
@@ -341,7 +343,7 @@ bool IntegratedOrdering::skips_leaders() const {
 
 RepresentativePace::Position IntegratedOrdering::pace_position() const {
   const hierarchy::Progress now = progress();
-  return {now, guard_.promises(now) == Promises::kAllowed};
+  return {now, guard_.promises(now) == Promises::kAllowed, catch_up_.is_served_during_fetch()};
 }
 
 bool IntegratedOrdering::has_term_expired() {

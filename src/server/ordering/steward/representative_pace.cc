@@ -146,7 +146,7 @@ bool RepresentativePace::judges(const Position& now) const {
   const bool lags = std::cmp_greater_equal(std::ranges::count_if(peer_arus_, is_ahead),
                                            epoch_.site().quorums().one_correct());
   return now.votes && now.core.global_installed && (!leads() || now.core.constrained) && !lags &&
-         !shared_.beats.is_stalled() && !shared_.flow.is_log_full();
+         !now.awaits_state && !shared_.beats.is_stalled() && !shared_.flow.is_log_full();
 }
 
 // Among up to three sites, a site needs no Accept but its own.

@@ -24,6 +24,7 @@ class RepresentativePace {
   struct Position {
     hierarchy::Progress core;
     bool votes = false;
+    bool awaits_state = false;  // The representative delivers, but the server cannot execute.
   };
 
   // All references outlive this object.

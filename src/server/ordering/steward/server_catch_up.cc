@@ -105,6 +105,7 @@ void ServerCatchUp::on_checkpoint(const hierarchy::SiteWordPtr& checkpoint) {
 void ServerCatchUp::on_proposal(Sequence n) {
   if (n <= proposed_) return;
   proposed_ = n;
+  proposed_at_ = box_.now();
   if (target_ > 0 && awaited_ > std::max(proposed_, overdue_)) awaited_since_ = box_.now();
 }
 

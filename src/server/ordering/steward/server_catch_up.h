@@ -44,6 +44,8 @@ class ServerCatchUp {
   // cannot execute as fast as batches come needs it all the same.
   bool suffices() const { return target_ == 0 && has_next() && behind() <= most_behind_; }
   bool is_active() const { return target_ > 0 || kept_.has_value(); }
+  // New Proposals arrive, but this server cannot execute them until it has fetched a state.
+  bool is_served_during_fetch() const { return target_ > 0 && box_.now() - proposed_at_ < grace(); }
   void add_status(wire::StatusReply& reply) const;
 
  private:
@@ -100,7 +102,8 @@ class ServerCatchUp {
 
   Sequence heard_ = 0;     // by the highest vote
   Sequence proposed_ = 0;  // by the highest Proposal
-  Sequence overdue_ = 0;   // No link will bring the batches up to here.
+  Duration proposed_at_{0};
+  Sequence overdue_ = 0;  // No link will bring the batches up to here.
   std::size_t largest_batch_bytes_ = 0;
   // The next part of a gap consists of the batches after part_begin_, up to awaited_.
   Sequence part_begin_ = 0;
