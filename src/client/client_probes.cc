@@ -34,12 +34,14 @@ void Client::pass_turn(const Request& answered, Output& out) {
   if (answered.patience == 0 || answered.waits > 0) return;
   const auto next = std::find_if(requests_.rbegin(), requests_.rend(), [&](const auto& entry) {
     const Request& one = entry.second;
-    // New updates may never end, so their answers must not repeat a copy that is younger than T0.
-    const bool is_due = one.waits > 0 || (answered.waited > 0 && one.looked <= answered.looked);
-    return one.signed_message && one.patience > 0 && one.waited > 0 && is_due &&
+    const bool has_no_later_copy = one.waits > 0 || one.looked <= answered.looked;
+    return one.signed_message && one.patience > 0 && one.waited > 0 && has_no_later_copy &&
            one.payload.size() < 2 * answered.payload.size() && one.repliers().empty();
   });
   if (next == requests_.rend()) return;
+  // New updates may never end, so their answers repeat a recent copy only a few times.
+  const bool is_limited = answered.waited == 0 && next->second.waits == 0;
+  if (is_limited && !next->second.evidence.take_overtaking(next_request_)) return;
   steward::probe<"client repeats a large update in place of an answered one">();
   send_update(next->first, next->second, out);
 }

@@ -262,7 +262,7 @@ TEST_F(BackedOffClient, AStreamOfAnswersDoesNotRepeatAStuckUpdateEachTime) {
   first_ = submit(kLarge / 4);
   copies_during(kT0);
   for (int answer = 0; answer < 100; ++answer) complete_another(kLarge / 6, kT0 / 20);
-  EXPECT_LE(copies_.size(), 6U * 4U);  // Each server gets at most one copy in each T0.
+  EXPECT_LE(copies_.size(), 4U * (6U + 3U));  // A server gets one in each T0, and three more.
 }
 
 TEST_F(BackedOffClient, OnlyAPromptAnswerToALargeRepeatLetsOneOtherGo) {
