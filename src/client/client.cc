@@ -208,7 +208,6 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
   ++request.waited;
   weigh(request);
   if (ask_for_missing_replies(id, request, out)) return;
-  const auto earlier_sends = std::ssize(out.sends);
   if (keeps_waiting(request, out)) {
     request.looked = servers_.now();
     return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
@@ -216,8 +215,6 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
   if (request.chosen) servers_.failed(*request.chosen);
   ++request.attempts;
   send_update(id, request, out);
-  // A probe that went ahead of each copy could take the server's last room for it every time.
-  std::reverse(out.sends.begin() + earlier_sends, out.sends.end());
 }
 
 // A reply suggests that the others know the outcome too. It may be false, so each server's counts
@@ -255,27 +252,30 @@ bool Client::keeps_waiting(Request& request, Output& out) {
   if (as_usual) {
     steward::probe<"client waits for a slow cluster">();
     if (request.chosen) servers_.failed(*request.chosen);  // it may cause the delay
-  } else if (heavy ? !is_under_way(request, out)
+  } else if (heavy ? !is_under_way(request)
                    : request.waits >= 1U << std::min(request.attempts, kMaxDoublings)) {
     return false;
   }
   // Small updates pass large ones by design.
   const RequestId prompt = prompt_.newest(heavy ? request.payload.size() : 0);
-  if (!request.evidence.take_overtaking(prompt)) return !is_pause_needless(request, out);
-  steward::probe<"client repeats an overtaken update">();
-  return false;
+  if (request.evidence.take_overtaking(prompt)) {
+    steward::probe<"client repeats an overtaken update">();
+    return false;
+  }
+  if (is_pause_needless(request, out)) return false;
+  // No probe goes with a copy: it would take the server's last room, or wait behind the copy.
+  if (heavy && !as_usual && !has_holder_spoken(request)) probe(out);
+  return true;
 }
 
 // Whether a heavy update may just be slow. Not if those who have it are the ones that are silent.
-bool Client::is_under_way(const Request& request, Output& out) {
+bool Client::is_under_way(const Request& request) const {
   const std::uint32_t patience = request.patience << std::min(request.attempts, kMaxDoublings);
   if (request.sent_to.empty() || request.waits >= std::min(patience, kMaxPatience)) return false;
   const auto spoke = [&](ServerIndex one) { return servers_.heard_since(one, request.looked); };
-  if (std::any_of(request.sent_to.begin(), request.sent_to.end(), spoke)) return true;
-  probe(out);
   ServerList speakers = reachable();
   std::erase_if(speakers, std::not_fn(spoke));
-  return !options_.trust.include_correct(speakers);
+  return has_holder_spoken(request) || !options_.trust.include_correct(speakers);
 }
 
 wire::ClientMessage Client::query_message(RequestId id, const Request& request) {

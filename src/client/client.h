@@ -232,7 +232,9 @@ class Client {
   bool keeps_waiting(Request& request, Output& out);
   bool is_pause_needless(Request& request, Output& out);
   bool is_among_oldest_small(const Request& request) const;
-  bool is_under_way(const Request& request, Output& out);
+  bool is_oldest_moderate(const Request& request) const;
+  bool is_under_way(const Request& request) const;
+  bool has_holder_spoken(const Request& request) const;
   static wire::ClientMessage query_message(RequestId id, const Request& request);
   void begin_read(RequestId id, Request& request, Output& out);
   void begin_waiting_reads(Output& out);

@@ -472,6 +472,13 @@ TEST_F(HeavyUpdate, DoesNotWaitForAServerThatAloneIsSilent) {
   EXPECT_EQ(after_hearing({0, 3}), std::vector<ServerIndex>{3});
 }
 
+TEST_F(HeavyUpdate, NoProbeCompetesWithItsCopy) {
+  for (const ServerIndex server : {0U, 3U}) query_reply(server, wire::kProbeIds, 0, "");
+  client_.timer_fired(armed(2s), out_);
+  ASSERT_EQ(out_.sends.size(), 1U);
+  EXPECT_TRUE(out_.sends[0].message.has_update());
+}
+
 TEST_F(HeavyUpdate, IsNotWaitedForIfItNeverLeft) {
   client_.not_sent(first_.update, first_.to[0]);
   EXPECT_EQ(after_hearing({}), std::vector<ServerIndex>{2});

@@ -45,8 +45,9 @@ class RetryEvidence {
 
   // The requests from `next_request` on are younger than the copy that is being sent.
   void copy_sent(std::uint64_t next_request) { first_younger_ = next_request; }
+  bool has_overtaking_left() const { return overtakings_ < kMaxOvertakings; }
   bool take_overtaking(std::uint64_t prompt_request) {
-    if (prompt_request < first_younger_ || overtakings_ == kMaxOvertakings) return false;
+    if (prompt_request < first_younger_ || !has_overtaking_left()) return false;
     ++overtakings_;
     return true;
   }

@@ -288,13 +288,24 @@ TEST_F(BackedOffClient, APauseEndsWhenAQuorumAnswersAProbeInTime) {
 }
 
 TEST_F(BackedOffClient, AnsweredProbesRepeatOnlyAFewSmallUpdates) {
-  submit(20'000);
+  submit(70'000);
   for (int i = 0; i < 100; ++i) submit(kSmall);
   copies_during(7 * kT0);
   prompt_ = 4;
   updates_sent_ = 0;
   EXPECT_EQ(copies_during(2 * kT0), ServerList{});
   EXPECT_EQ(updates_sent_, 11U);
+}
+
+TEST_F(BackedOffClient, ADroppedBurstFollowsItsOldestUpdateOnceProbesAreAnswered) {
+  const std::vector burst = {submit(15'000), submit(15'000), submit(15'000)};
+  copies_during(7 * kT0);
+  prompt_ = 4;
+  updates_sent_ = 0;
+  EXPECT_EQ(copies_during(2 * kT0).size(), 4U);
+  EXPECT_EQ(updates_sent_, 1U);
+  for (const ServerIndex from : {0U, 1U}) reply(from, burst[0]);
+  EXPECT_EQ(updates_sent_, 2U);
 }
 
 TEST_F(BackedOffClient, NewServersDoNotInheritTheBackOff) {
