@@ -75,6 +75,7 @@ class KvStore : public TraceableService,
   MemoryFigures memory() const override { return map_.memory(); }
   std::optional<Bytes> take_order() override { return std::exchange(order_, std::nullopt); }
   bool took_long() const override { return cost_.is_high(); }
+  std::uint64_t last_work() const { return cost_.work; }
   void use_records(const Records& empty) override;
   std::vector<Records*> records_of_state() override;
   std::uint64_t unmoved_bytes() const override { return map_.unmoved_bytes(); }
