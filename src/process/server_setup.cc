@@ -25,7 +25,7 @@
 #include "process/stop_deadline.h"
 #include "process/store_kind.h"
 #include "process/supervised_server.h"
-#include "protocol/epochs/recovery_setting.h"
+#include "protocol/epochs/later_settings.h"
 #include "server/replica/epoch/start_conditions.h"
 #include "server/replica/process_memory.h"
 #include "server/runtime/server_host.h"

@@ -20,8 +20,8 @@
 #include "process/options.h"
 #include "process/output.h"
 #include "process/server_names.h"
+#include "protocol/epochs/later_settings.h"
 #include "protocol/epochs/link_version.h"
-#include "protocol/epochs/recovery_setting.h"
 #include "protocol/epochs/safety.h"
 
 namespace steward::cli {

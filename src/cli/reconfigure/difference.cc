@@ -11,7 +11,7 @@
 #include "config/address.h"
 #include "crypto/ed25519_multi.h"
 #include "crypto/plain_site_key.h"
-#include "protocol/epochs/recovery_setting.h"
+#include "protocol/epochs/later_settings.h"
 #include "protocol/epochs/safety.h"
 
 namespace steward::cli {

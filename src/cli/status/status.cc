@@ -25,7 +25,7 @@
 #include "config/address.h"
 #include "process/exit_code.h"
 #include "protocol/epochs/chain_size.h"
-#include "protocol/epochs/recovery_setting.h"
+#include "protocol/epochs/later_settings.h"
 #include "wire/offence.h"
 #include "wire/record_health.h"
 #include "wire/site_silence.h"

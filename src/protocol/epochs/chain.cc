@@ -4,8 +4,8 @@
 
 #include "common/rules_field.h"
 #include "crypto/site_scheme.h"
+#include "protocol/epochs/later_settings.h"
 #include "protocol/epochs/link_version.h"
-#include "protocol/epochs/recovery_setting.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
 #include "wire/signing.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/probe.h"
-#include "protocol/epochs/recovery_setting.h"
+#include "protocol/epochs/later_settings.h"
 #include "protocol/epochs/safety.h"
 #include "wire/signing.h"
 

@@ -5,7 +5,7 @@
 
 #include "config/address.h"
 #include "crypto/fingerprint.h"
-#include "protocol/epochs/recovery_setting.h"
+#include "protocol/epochs/later_settings.h"
 
 namespace steward::epochs {
 namespace {

@@ -8,7 +8,7 @@
 #include <sstream>
 #include <string>
 
-#include "protocol/epochs/recovery_setting.h"
+#include "protocol/epochs/later_settings.h"
 #include "steward/cluster_config.h"
 #include "wire/epoch.pb.h"
 #include "wire/limits.h"

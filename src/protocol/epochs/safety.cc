@@ -8,9 +8,8 @@
 #include "crypto/ed25519.h"
 #include "crypto/key_files.h"
 #include "protocol/epochs/chain_size.h"
+#include "protocol/epochs/later_settings.h"
 #include "protocol/epochs/long_hosts.h"
-#include "protocol/epochs/recovery_setting.h"
-#include "protocol/epochs/renewal_setting.h"
 
 namespace steward::epochs {
 namespace {
@@ -195,10 +194,10 @@ Status check_safety(const Chain& chain, const Proposal& proposal) {
   const Epoch& now = chain.current();
   const Epoch& next = *proposal.next;
   for (const Status& status :
-       {check_settings(now.config, next.config), check_recovery_setting(now, next),
-        check_renewal_setting(now, next), check_keys_differ(next), check_members(chain, next),
-        check_names(chain, next), check_clients(now, next), check_chain_size(chain, proposal),
-        check_long_hosts(next), check_accountability(now.config.accountability, next)}) {
+       {check_settings(now.config, next.config), check_later_settings(now, next),
+        check_keys_differ(next), check_members(chain, next), check_names(chain, next),
+        check_clients(now, next), check_chain_size(chain, proposal), check_long_hosts(next),
+        check_accountability(now.config.accountability, next)}) {
     if (!status) return status;
   }
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {
