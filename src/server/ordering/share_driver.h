@@ -28,7 +28,7 @@ class ShareDriver {
   [[nodiscard]] site::SigningKeysPtr follow(const site::KeyRenewal& renewal, Rules rules);
   [[nodiscard]] site::SigningKeysPtr on_result(const site::KeyRenewal& renewal,
                                                const site::SigningResult& result);
-  void on_timer(const site::KeyRenewal& renewal);  // TimerClass::kRefresh, with the number 0
+  void on_timer(const site::KeyRenewal& renewal);  // TimerClass::kRefresh
   void start_timer();
 
   // Returns whether a costly message that this peer has brought may be checked now.

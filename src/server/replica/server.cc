@@ -80,7 +80,6 @@ class WiredServer final : public Server {
   void on_query(step::ConnectionId connection, const wire::Query& query);
   void on_status_request(step::ConnectionId connection, const wire::StatusRequest& request);
   void on_timer(step::TimerName timer, UnixMs clock);
-  void report_clock(UnixMs clock);
   void on_fetched(const step::Fetched& fetched);
   void on_initial_state(const step::Fetched& fetched);
   void step_while_stopped(const Input& input);
@@ -266,7 +265,7 @@ void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& in
 void WiredServer::ask_for_newer_snapshot() {
   if (has_started_) return;
   if (wants_snapshot()) ordering_->ask_for_certificate();
-  box_.set_timer(step::timer_id(step::TimerClass::kRepair, 1), kAskForCertificateAgain);
+  box_.set_timer(step::timer_id(step::TimerClass::kNewerSnapshot), kAskForCertificateAgain);
 }
 
 void WiredServer::fetch_newer_snapshot(const FromServer& input) {
@@ -436,23 +435,22 @@ void WiredServer::on_timer(step::TimerName timer, UnixMs clock) {
     case Own::kHold:
       return holder_.on_timer();
     case Own::kClock:
-      return report_clock(clock);
+      if (const auto report = reporter_.on_timer(clock)) (void)ordering_->submit(*report);
+      return;
     case Own::kForkWatch:
       return forks_.on_timer();
     case Own::kScrub:
       return maintenance_.on_scrub_timer(has_started_);
     case Own::kRepair:
-      return number == 0 ? maintenance_.on_repair_timer() : ask_for_newer_snapshot();
+      return maintenance_.on_repair_timer();
+    case Own::kNewerSnapshot:
+      return ask_for_newer_snapshot();
     case Own::kQuarantine:
       return quarantine_.on_timer();
     case Own::kSpace:
       const auto [local, wide] = ordering_->stable();
       return checkpoints_.on_timer(number, {local, wide}, maintenance_.repaired_bytes());
   }
-}
-
-void WiredServer::report_clock(UnixMs clock) {
-  if (const auto report = reporter_.on_timer(clock)) (void)ordering_->submit(*report);
 }
 
 void WiredServer::on_fetched(const step::Fetched& fetched) {

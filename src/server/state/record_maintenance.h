@@ -27,7 +27,7 @@ class RecordMaintenance {
   }
   // TimerClass::kScrub. A server that has not started has nothing else to do, and scrubs at once.
   void on_scrub_timer(bool has_started) { scrubber_.on_timer(!has_started); }
-  void on_repair_timer() { repair_.on_timer(); }  // TimerClass::kRepair with the number 0
+  void on_repair_timer() { repair_.on_timer(); }  // TimerClass::kRepair
   void finish_step();
   // Notes damage that a step or the loading of the snapshot has met, in `write`. The next scrub
   // begins at once, since the start may have to wait for it.

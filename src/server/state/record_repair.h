@@ -28,7 +28,7 @@ class RecordRepair {
   void follow();
   // False if this does not answer the request that is under way.
   bool on(ServerId from, const wire::StateAnswer& answer);
-  void on_timer();  // TimerClass::kRepair with the number 0
+  void on_timer();  // TimerClass::kRepair
 
   bool has_sources() const { return !sources_.empty(); }  // false in a cluster of one server
   // The sources that are left may all be faulty, so that only a newer checkpoint is sure to help.

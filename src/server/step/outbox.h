@@ -12,6 +12,7 @@
 namespace steward::step {
 
 // A timer's id has its class in the top byte. timer_owners.h says who handles each class.
+// Within a server, a class belongs to one part, and only that part gives its numbers a meaning.
 enum class TimerClass : std::uint64_t {
   kCore = 1,
   kLogicalMachine,
@@ -21,6 +22,7 @@ enum class TimerClass : std::uint64_t {
   kForward,
   kFetch,
   kRefresh,
+  kGlobalRenewal,
   kWatch,
   kIntroduce,
   kIdle,
@@ -28,12 +30,15 @@ enum class TimerClass : std::uint64_t {
   kDonor,
   kMovePages,
   kLate,
+  kCatchUp,
+  kProposalBrake,
   kDoubt,
   kGreeting,
   kTransit,
   kReads,
   kScrub,
   kRepair,
+  kNewerSnapshot,
   kSpace,
   kStartWait,
   kForkWatch,
@@ -54,6 +59,7 @@ enum class TimerClass : std::uint64_t {
   kSiteEcho,
   kLeaderPace,
   kLinkPace,
+  kLinkArrivals,
   kLeaderSitePace,
   kBrake,
   kLeaving,

@@ -21,6 +21,7 @@ enum class ServerTimer {
   kForkWatch,
   kScrub,
   kRepair,
+  kNewerSnapshot,
   kSpace,
   kQuarantine
 };
@@ -73,12 +74,24 @@ enum class ComposedTimer {
   kIntroduce,
   kLeaderPace,
   kLinkPace,
+  kLinkArrivals,
   kLeaderSitePace,
   kBrake
 };
 
 // ordering::IntegratedOrdering handles these itself.
-enum class IntegratedTimer { kCore, kLate, kForward, kIdle, kIntroduce, kLeaderPace, kRefresh };
+enum class IntegratedTimer {
+  kCore,
+  kLate,
+  kCatchUp,
+  kProposalBrake,
+  kForward,
+  kIdle,
+  kIntroduce,
+  kLeaderPace,
+  kRefresh,
+  kGlobalRenewal
+};
 
 // Returns the argument whose type is `Own`, if there is one.
 template <class Own, class First, class... Others>
@@ -108,6 +121,7 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kForward: return among<Own>(ComposedTimer::kForward, IntegratedTimer::kForward);
     case kFetch: return among<Own>(ServerTimer::kFetch, NodeTimer::kFetch);
     case kRefresh: return among<Own>(ComposedTimer::kRefresh, IntegratedTimer::kRefresh);
+    case kGlobalRenewal: return among<Own>(IntegratedTimer::kGlobalRenewal);
     case kWatch: return among<Own>(ComposedTimer::kWatch);
     case kIntroduce: return among<Own>(ComposedTimer::kIntroduce, IntegratedTimer::kIntroduce);
     case kIdle: return among<Own>(ComposedTimer::kIdle, IntegratedTimer::kIdle);
@@ -115,12 +129,15 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kDonor: return among<Own>(ServerTimer::kDonor);
     case kMovePages: return among<Own>(ServerTimer::kMovePages);
     case kLate: return among<Own>(ComposedTimer::kLate, IntegratedTimer::kLate);
+    case kCatchUp: return among<Own>(IntegratedTimer::kCatchUp);
+    case kProposalBrake: return among<Own>(IntegratedTimer::kProposalBrake);
     case kDoubt: return among<Own>(ComposedTimer::kDoubt);
     case kGreeting: return among<Own>(ComposedTimer::kGreeting);
     case kTransit: return among<Own>(SharedTimer::kTransit);
     case kReads: return among<Own>(ServerTimer::kReads);
     case kScrub: return among<Own>(ServerTimer::kScrub);
     case kRepair: return among<Own>(ServerTimer::kRepair);
+    case kNewerSnapshot: return among<Own>(ServerTimer::kNewerSnapshot);
     case kSpace: return among<Own>(ServerTimer::kSpace);
     case kStartWait: return among<Own>(SharedTimer::kStartWait);
     case kForkWatch: return among<Own>(ServerTimer::kForkWatch, NodeTimer::kForkWatch);
@@ -141,6 +158,7 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kSiteEcho: return among<Own>(SharedTimer::kSiteEcho);
     case kLeaderPace: return among<Own>(ComposedTimer::kLeaderPace, IntegratedTimer::kLeaderPace);
     case kLinkPace: return among<Own>(ComposedTimer::kLinkPace);
+    case kLinkArrivals: return among<Own>(ComposedTimer::kLinkArrivals);
     case kLeaderSitePace: return among<Own>(ComposedTimer::kLeaderSitePace);
     case kBrake: return among<Own>(ComposedTimer::kBrake);
     case kLeaving: return among<Own>(SharedTimer::kLeaving);

@@ -272,7 +272,9 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
     case Own::kLeaderPace:
       return leader_pace_.on_timer();
     case Own::kLinkPace:
-      return number == LinkArrivals::kTimerNumber ? arrivals_.on_timer() : link_pace_.on_timer();
+      return link_pace_.on_timer();
+    case Own::kLinkArrivals:
+      return arrivals_.on_timer();
     case Own::kLeaderSitePace:
       return leader_site_pace_.on_timer(
           {is_current() && voting(), now.leader, sender_.extra_delay()});

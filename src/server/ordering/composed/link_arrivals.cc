@@ -56,7 +56,7 @@ void LinkArrivals::advance(Incoming& link, std::uint64_t last) {
 void LinkArrivals::on_executed() {
   if (executes_since_ || links_.empty()) return;
   executes_since_ = box_.now();
-  box_.set_timer(step::timer_id(step::TimerClass::kLinkPace, kTimerNumber), Duration(0));
+  box_.set_timer(step::timer_id(step::TimerClass::kLinkArrivals), Duration(0));
 }
 
 void LinkArrivals::on_timer() {

@@ -18,7 +18,6 @@ class LinkArrivals {
  public:
   // The peer may take so many of this server's beats to pass a message on.
   static constexpr std::uint32_t kBeatsOfPeer = 12;
-  static constexpr std::uint64_t kTimerNumber = 1;
 
   // All references outlive this object.
   LinkArrivals(const site::LogicalMachine& machine, const Beats& beats, step::Outbox& box)
@@ -29,7 +28,7 @@ class LinkArrivals {
   void follow_machine();
   // This step has executed a batch. The server measures how long that keeps it busy.
   void on_executed();
-  void on_timer();  // TimerClass::kLinkPace with the number kTimerNumber
+  void on_timer();  // TimerClass::kLinkArrivals
   void answer(ServerId to, const wire::LinkQuestion& question);
 
  private:

@@ -118,10 +118,10 @@ void GlobalRenewalDriver::on_result(const site::SigningResult& result) {
 
 void GlobalRenewalDriver::on_timer(std::uint64_t number) {
   if (number == kSiteTimer) return on_site_timer();
-  if (number >= kFirstDurableTimer) {
-    if (number == kFirstDurableTimer + syncing_epoch_) durable_epoch_ = syncing_epoch_;
-    return;
-  }
+  if (number == kFirstDurableTimer + syncing_epoch_) durable_epoch_ = syncing_epoch_;
+}
+
+void GlobalRenewalDriver::on_share_timer() {
   shares_.on_timer(renewals_.own());
   show_complaints();
 }
@@ -137,7 +137,7 @@ const std::optional<verify::CheckedUpdate>& GlobalRenewalDriver::finish_step() {
   if (std::exchange(syncing_epoch_, epoch) != epoch) {
     box_.output().sync = true;
     box_.output().when_durable.push_back(
-        step::timer_id(step::TimerClass::kRefresh, kFirstDurableTimer + epoch));
+        step::timer_id(step::TimerClass::kGlobalRenewal, kFirstDurableTimer + epoch));
   }
   if (is_durable() && std::exchange(must_follow_, false)) follow();
   follow_timer();
@@ -176,7 +176,7 @@ void GlobalRenewalDriver::follow_timer() {
   }
   const bool is_needed = !is_idle() || epoch_.cluster.crypto.refresh_interval > Duration(0);
   const Duration wait = is_idle() ? kIntervalTick : epoch_.cluster.timeouts.link;
-  box_.output().timers.push_back({step::timer_id(step::TimerClass::kRefresh, kSiteTimer),
+  box_.output().timers.push_back({step::timer_id(step::TimerClass::kGlobalRenewal, kSiteTimer),
                                   is_needed ? std::optional(wait) : std::nullopt});
 }
 
@@ -185,7 +185,7 @@ void GlobalRenewalDriver::on_site_timer() {
   if (is_idle()) *epoch_.since_renewal += kIntervalTick;
   has_expired_ = !is_idle() || (interval > Duration(0) && *epoch_.since_renewal >= interval);
   if (has_expired_ || interval == Duration(0)) return;
-  box_.set_timer(step::timer_id(step::TimerClass::kRefresh, kSiteTimer), kIntervalTick);
+  box_.set_timer(step::timer_id(step::TimerClass::kGlobalRenewal, kSiteTimer), kIntervalTick);
 }
 
 // A server whose share is ahead of the order waits for the site to adopt that epoch.

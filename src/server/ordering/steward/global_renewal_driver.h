@@ -19,10 +19,6 @@ namespace steward::ordering {
 
 class GlobalRenewalDriver {
  public:
-  // These are the numbers of its timers in TimerClass::kRefresh, after that of the ShareDriver.
-  static constexpr std::uint64_t kSiteTimer = 1;
-  static constexpr std::uint64_t kFirstDurableTimer = 2;  // The epoch of the shares is added.
-
   // All references outlive this object. Without a share and an identity, it can only be replayed.
   GlobalRenewalDriver(const EpochConfig& epoch, crypto::SiteKeySharePtr share,
                       std::shared_ptr<const crypto::Signer> identity, GlobalRenewals& renewals,
@@ -33,7 +29,8 @@ class GlobalRenewalDriver {
   void on_message(ServerId from, const verify::RefreshReceived& in);
   void on_command(const Bytes& event);
   void on_result(const site::SigningResult& result);
-  void on_timer(std::uint64_t number);
+  void on_timer(std::uint64_t number);  // TimerClass::kGlobalRenewal
+  void on_share_timer();                // TimerClass::kRefresh, which its ShareDriver sets
   // Returns this server's step until that is executed. The caller submits it as a client's update.
   const std::optional<verify::CheckedUpdate>& finish_step();
 
@@ -41,6 +38,9 @@ class GlobalRenewalDriver {
   void check_invariants() const { shares_.check_invariants(); }
 
  private:
+  static constexpr std::uint64_t kSiteTimer = 0;
+  static constexpr std::uint64_t kFirstDurableTimer = 1;  // The epoch of the shares is added.
+
   bool is_enabled() const;
   bool is_durable() const { return durable_epoch_ == renewals_.own().key()->epoch(); }
   bool is_idle() const { return renewals_.own().phase() == site::KeyRenewal::Phase::kIdle; }

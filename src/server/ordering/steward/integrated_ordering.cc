@@ -197,10 +197,12 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
     case Own::kCore:
       return on_core_timer(timer);
     case Own::kLate:
-      if (timer.number == ProposalBrake::kTimerNumber) return brake_.on_timer();
-      if (timer.number > 0) return catch_up_.on_timer(timer.number);
       if (pool_.on_late_timer(progress())) executor_.step(hierarchy::SuspectRepresentative{});
       return;
+    case Own::kCatchUp:
+      return catch_up_.on_timer(timer.number);
+    case Own::kProposalBrake:
+      return brake_.on_timer();
     case Own::kForward:
       return pool_.on_gather_timer(progress().leader);
     case Own::kIdle:
@@ -210,6 +212,8 @@ void IntegratedOrdering::on_timer(step::TimerName timer) {
     case Own::kLeaderPace:
       return pace_.on_timer(pace_position());
     case Own::kRefresh:
+      return renewal_.on_share_timer();
+    case Own::kGlobalRenewal:
       return renewal_.on_timer(timer.number);
   }
 }

@@ -66,8 +66,7 @@ bool ProposalBrake::allows_proposal(Sequence executed) {
   if (box_.now() >= next_proposal_) return true;
   probe<"representative slows its proposals for a site that lags">();
   if (!std::exchange(is_timer_set_, true)) {
-    box_.set_timer(step::timer_id(step::TimerClass::kLate, kTimerNumber),
-                   next_proposal_ - box_.now());
+    box_.set_timer(step::timer_id(step::TimerClass::kProposalBrake), next_proposal_ - box_.now());
   }
   return false;
 }

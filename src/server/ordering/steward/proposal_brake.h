@@ -18,15 +18,13 @@ namespace steward::ordering {
 
 class ProposalBrake {
  public:
-  static constexpr std::uint64_t kTimerNumber = 3;  // in TimerClass::kLate
-
   // Both references outlive this object.
   ProposalBrake(const ClusterConfig& config, SiteId self, step::Outbox& box);
 
   // A server of this site has sent any message.
   void on_heard(SiteId site);
   void on_accept(SiteId site, Sequence n);
-  void on_timer() { is_timer_set_ = false; }
+  void on_timer() { is_timer_set_ = false; }  // TimerClass::kProposalBrake
 
   // The representative of the leader site asks this before each proposal. If it has to wait, a
   // timer gives it another step.

@@ -316,7 +316,7 @@ void ServerCatchUp::execute_some() {
   probe<"server of Steward executes batches of its backlog">();
   waits_for_disk_ = true;
   box_.output().when_durable.push_back(
-      step::timer_id(step::TimerClass::kLate, kRecalledAreDurable));
+      step::timer_id(step::TimerClass::kCatchUp, kRecalledAreDurable));
 }
 
 // While Proposals queue on their link, Accepts arrive beyond the window and keep the backlog alive.
@@ -340,7 +340,7 @@ void ServerCatchUp::finish_step() {
   }
   executor_.withhold_far_requests(asks_for_core());
   if (!is_asking() || std::exchange(is_ticking_, true)) return;
-  box_.set_timer(step::timer_id(step::TimerClass::kLate, kCatchUpTick),
+  box_.set_timer(step::timer_id(step::TimerClass::kCatchUp, kCatchUpTick),
                  epoch_.cluster.timeouts.status_interval);
 }
 

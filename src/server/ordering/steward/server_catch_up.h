@@ -37,7 +37,7 @@ class ServerCatchUp {
   // The core is given these messages too.
   void on_site_message(ServerId from, const hierarchy::SiteWordPtr& message);
   void on_ordered(const hierarchy::Message& ordered);
-  void on_timer(std::uint64_t number);  // TimerClass::kLate, with a number above 0
+  void on_timer(std::uint64_t number);  // TimerClass::kCatchUp
   void finish_step();
 
   // Whether the backlog will bring the server up to date, so that it needs no newer state. One that
