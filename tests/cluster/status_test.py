@@ -20,6 +20,7 @@ class StatusCase(ClusterCase):
             found, report = self.cluster.health()
             self.last = found, report["problems"]
             self.assertEqual(report["healthy"], found == self.HEALTHY)
+            self.assertEqual(len(report["problem_codes"]), len(report["problems"]))
             lines = [any(line.startswith(one) for line in report["problems"]) for one in problems]
             return found == code and (all(lines) if problems else not report["problems"])
         try:
@@ -47,6 +48,8 @@ class Sites(StatusCase):
         self.cluster.cut(2)
         self.assertIn("order of operator: cut the links to sites 0, 1", self.cluster.log(2, 0))
         self.wait_status(self.HEALTHY, "site chennai is cut off: it and the other sites have not")
+        self.assertIn({"code": "sites_disconnected", "subject": {"sites": ["chennai"], "servers": []}},
+                      self.cluster.health()[1]["problem_codes"])
         with self.redis(0) as redis:
             self.assertEqual(redis.command("SET", "the others", "go on"), b"OK")
         self.cluster.cut(1)

@@ -217,9 +217,9 @@ std::vector<Accusation> find_accusations(const Findings& found) {
 
 void summarize(const Findings& found, ClusterView& view) {
   const Health& health = found.health;
-  for (const std::string& problem : health.problems) {
+  for (const Problem& problem : health.problems) {
     if (view.problems.size() == kMaxProblems) break;
-    view.problems.push_back(net::printable(problem, kMaxProblemBytes));
+    view.problems.push_back(net::printable(problem.text, kMaxProblemBytes));
   }
   if (found.statuses.empty()) {
     view.condition = {Level::kBad, "does not answer"};

@@ -144,7 +144,7 @@ Status SiteReturn::prepare_replacement(ChangeRun& run) {
 // The result is empty if the site votes, and each of its members that answers has the state.
 std::string SiteReturn::why_not_back(const epochs::Epoch& now, const Statuses& statuses) const {
   if (catches_up(now.config, statuses, site_))
-    return describe_catch_up(now.config, statuses, site_);
+    return describe_catch_up(now.config, statuses, site_).text;
   for (const auto& [id, status] : statuses) {
     if (id.site != site_) continue;
     const std::string waiting = "waiting for server " + now.member(id).label() + ", which ";

@@ -108,26 +108,20 @@ bool catches_up(const ClusterConfig& config, const Statuses& statuses, SiteId si
 }
 
 // A server that has fetched its state waits for the others, so the site advances while any does.
-std::string describe_catch_up(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
+Problem describe_catch_up(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
   const auto reports = reports_of_catch_up(config, statuses, site);
   const wire::StatusReply& believed = reports.at(config.sites[site].holders().one_correct() - 1);
-  std::string line = fmt::format("site {} catches up, and does not vote until it has: {}",
-                                 config.sites[site].name, describe_progress(believed));
+  Problem progress = make_problem("site_catching_up", {.sites = {site}}, config.sites[site].name,
+                                  describe_progress(believed));
   Duration stalled = Duration::max();
   for (const wire::StatusReply& status : reports) {
     stalled = std::min(stalled, duration_of(status, runtime::counters::kCatchUpStalledMs));
   }
-  if (stalled < kCatchUpStalledAfter) return line;
+  if (stalled < kCatchUpStalledAfter) return progress;
   if (wire::executes_backlog(believed)) {
-    return fmt::format(
-        "{}; the backlog has not shrunk for {}: reduce the load, or check the site's disks and "
-        "processors",
-        line, words(stalled));
+    return make_problem("site_backlog_stalled", {.sites = {site}}, progress.text, words(stalled));
   }
-  return fmt::format(
-      "{}; the fetch has not advanced for {}: check its links to the other sites, and read its "
-      "servers' logs",
-      line, words(stalled));
+  return make_problem("site_fetch_stalled", {.sites = {site}}, progress.text, words(stalled));
 }
 
 }  // namespace steward::cli

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cli/client/witnesses.h"
+#include "cli/status/problem.h"
 #include "common/time.h"
 
 namespace steward::cli {
@@ -20,6 +21,6 @@ std::string describe_time_left(std::optional<Duration> left);
 bool catches_up(const ClusterConfig& config, const Statuses& statuses, SiteId site);
 
 // One line with the progress of a site that catches up.
-std::string describe_catch_up(const ClusterConfig& config, const Statuses& statuses, SiteId site);
+Problem describe_catch_up(const ClusterConfig& config, const Statuses& statuses, SiteId site);
 
 }  // namespace steward::cli

@@ -35,7 +35,7 @@ TEST(CatchUpStatus, ASiteCountsAsLostAndShowsTheProgressOfACorrectServer) {
   EXPECT_TRUE(health.orders);
   EXPECT_TRUE(health.can_lose.ends_with("and no site."));
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0],
+  EXPECT_EQ(health.problems[0].text,
             "site c catches up, and does not vote until it has: it fetches the state (25%, about "
             "76 seconds left), and has kept 72 batches (2.5 MB) since");
 }
@@ -80,13 +80,13 @@ TEST(CatchUpStatus, TrustedNodesShowTheBacklogAndTheirExecutorsTheFetch) {
   ASSERT_TRUE(catches_up(cluster.config, cluster.statuses, 2));
   EXPECT_TRUE(
       describe_catch_up(cluster.config, cluster.statuses, 2)
-          .ends_with("(25%, about 76 seconds left), and has kept 72 batches (2.5 MB) since"));
+          .text.ends_with("(25%, about 76 seconds left), and has kept 72 batches (2.5 MB) since"));
 
   wire::StatusReply& furthest = cluster.statuses[{2, 1}];
   furthest.set_local_committed(1);
   furthest.mutable_backlog()->set_is_fetching(false);
   EXPECT_TRUE(describe_catch_up(cluster.config, cluster.statuses, 2)
-                  .ends_with("it executes a backlog of 72 batches (2.5 MB)"));
+                  .text.ends_with("it executes a backlog of 72 batches (2.5 MB)"));
   furthest.clear_backlog();
   EXPECT_FALSE(catches_up(cluster.config, cluster.statuses, 2));
 }

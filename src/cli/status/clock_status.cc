@@ -89,11 +89,9 @@ Clocks judge_clocks(const epochs::Epoch& epoch, const Statuses& statuses,
   for (const auto& [id, offset] : clocks.offsets) {
     if (std::chrono::abs(offset) <= kMostClockOffset) continue;
     wrong.insert(id);
-    clocks.problems.push_back(fmt::format(
-        "the clock of server {} is at least {} {} most others, which counts as a fault when keys "
-        "expire: synchronise it, for example with NTP",
-        epoch.member(id).label(), time_in_words(std::chrono::abs(offset)),
-        offset > 0ms ? "ahead of" : "behind"));
+    clocks.problems.push_back(make_problem(
+        "clock_wrong", {.servers = {id}}, epoch.member(id).label(),
+        time_in_words(std::chrono::abs(offset)), offset > 0ms ? "ahead of" : "behind"));
   }
   TimeClaims times;
   TimeClaims lags;
@@ -110,10 +108,8 @@ Clocks judge_clocks(const epochs::Epoch& epoch, const Statuses& statuses,
   if (!lag) return clocks;
   clocks.lag = lag->value;
   if (lag->value > kMostTimeLag) {
-    clocks.problems.push_back(fmt::format(
-        "agreed time lags by {} at {}, so keys expire late: bring back what is down or cut off, "
-        "and check the servers' clocks",
-        time_in_words(lag->value), list_witnesses(epoch, lag->witnesses)));
+    clocks.problems.push_back(make_problem("agreed_time_lags", {}, time_in_words(lag->value),
+                                           list_witnesses(epoch, lag->witnesses)));
   }
   return clocks;
 }

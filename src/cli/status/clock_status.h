@@ -6,10 +6,10 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "cli/client/round_trip.h"
 #include "cli/client/witnesses.h"
+#include "cli/status/problem.h"
 #include "common/ids.h"
 #include "common/time.h"
 #include "protocol/epochs/epoch.h"
@@ -29,7 +29,7 @@ struct Clocks {
   // have read them. It is negative for a clock that is behind. A server whose clock cannot be
   // compared has no entry.
   std::map<ServerId, std::chrono::milliseconds> offsets;
-  std::vector<std::string> problems;  // a line each
+  Problems problems;
 };
 
 Clocks judge_clocks(const epochs::Epoch& epoch, const Statuses& statuses,

@@ -29,7 +29,7 @@ class ClockJudgement : public testing::Test, protected ConnectedSites {
   Clocks judged() const { return judge_clocks(epoch_of(config), statuses, trips_); }
   // Each problem up to its first comma.
   std::vector<std::string> findings() const {
-    std::vector<std::string> lines = judged().problems;
+    std::vector<std::string> lines = texts_of(judged().problems);
     for (std::string& line : lines) line = line.substr(0, line.find(','));
     return lines;
   }

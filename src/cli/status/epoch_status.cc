@@ -45,23 +45,21 @@ std::string describe_pending_change(const ChangeStatus& change) {
                      change.lacks_approval ? ", and lacks approval" : "");
 }
 
-std::vector<std::string> find_other_epochs(const epochs::Epoch& epoch, const Statuses& statuses) {
+Problems find_other_epochs(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::map<std::uint32_t, std::set<ServerId>> by_epoch;
   for (const auto& [id, status] : statuses) {
     if (status.epoch() != epoch.number) by_epoch[status.epoch()].insert(id);
   }
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [number, servers] : by_epoch) {
     const bool is_one = servers.size() == 1;
     const std::string who = (is_one ? "server " : "") + list_machines(epoch, servers);
     if (number < epoch.number) {
-      problems.push_back(fmt::format(
-          "{} {} still in epoch {} instead of {}: if that lasts, check the network and the logs",
-          who, is_one ? "is" : "are", number, epoch.number));
+      problems.push_back(make_problem("epoch_behind", {.servers = servers}, who,
+                                      is_one ? "is" : "are", number, epoch.number));
     } else {
-      problems.push_back(fmt::format(
-          "{} {} epoch {}, but the last proven epoch is {}: if that lasts, check the logs", who,
-          is_one ? "claims" : "claim", number, epoch.number));
+      problems.push_back(make_problem("epoch_unproven", {.servers = servers}, who,
+                                      is_one ? "claims" : "claim", number, epoch.number));
     }
   }
   return problems;

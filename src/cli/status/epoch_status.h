@@ -4,9 +4,9 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "cli/client/witnesses.h"
+#include "cli/status/problem.h"
 #include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
@@ -29,6 +29,6 @@ std::optional<ChangeStatus> confirmed_change(const epochs::Epoch& epoch, const S
 std::string describe_pending_change(const ChangeStatus& change);
 
 // Returns a line for each other epoch that servers are in.
-std::vector<std::string> find_other_epochs(const epochs::Epoch& epoch, const Statuses& statuses);
+Problems find_other_epochs(const epochs::Epoch& epoch, const Statuses& statuses);
 
 }  // namespace steward::cli

@@ -41,8 +41,8 @@ TEST_F(EpochStatus, AServerOfAnotherEpochIsNamedAndItsStateIsNotCompared) {
   const Health health = judge(epoch_, statuses);
   ASSERT_EQ(health.problems.size(), 2U);
   EXPECT_TRUE(
-      health.problems[0].starts_with(named("server <1.2> is still in epoch 2 instead of 3")));
-  EXPECT_TRUE(health.problems[1].starts_with(named("server <2.1> claims epoch 9")));
+      health.problems[0].text.starts_with(named("server <1.2> is still in epoch 2 instead of 3")));
+  EXPECT_TRUE(health.problems[1].text.starts_with(named("server <2.1> claims epoch 9")));
   EXPECT_TRUE(health.healthy);
 }
 

@@ -47,8 +47,8 @@ std::string how_to_replace(const epochs::Member& member) {
 
 // Servers whose state differs from what most servers at the same sequence hold, not all of whom can
 // lie. Those in quarantine, or without the state of their epoch, have none to compare.
-std::vector<std::string> find_diverged(const epochs::Epoch& epoch, const Statuses& statuses,
-                                       std::set<ServerId>& diverged) {
+Problems find_diverged(const epochs::Epoch& epoch, const Statuses& statuses,
+                       std::set<ServerId>& diverged) {
   using Place = std::pair<std::uint32_t, Sequence>;  // A new epoch changes the state too.
   std::map<Place, std::map<std::string, std::set<ServerId>>> by_state;
   for (const auto& [id, status] : statuses) {
@@ -56,7 +56,7 @@ std::vector<std::string> find_diverged(const epochs::Epoch& epoch, const Statuse
     if (status.stuck_us() > 0) continue;  // It cannot compute its digest.
     by_state[{status.epoch(), status.sequence()}][status.state_digest()].insert(id);
   }
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [place, states] : by_state) {
     const auto most = std::max_element(
         states.begin(), states.end(),
@@ -66,10 +66,9 @@ std::vector<std::string> find_diverged(const epochs::Epoch& epoch, const Statuse
       if (state == most) continue;
       diverged.insert(state->second.begin(), state->second.end());
       for (const ServerId id : state->second) {
-        problems.push_back(
-            fmt::format("server {} holds another state than {} others at sequence {}; {}",
-                        epoch.member(id).label(), most->second.size(), place.second,
-                        how_to_replace(epoch.member(id))));
+        problems.push_back(make_problem("server_diverged", {.servers = {id}},
+                                        epoch.member(id).label(), most->second.size(), place.second,
+                                        how_to_replace(epoch.member(id))));
       }
     }
   }
@@ -77,8 +76,8 @@ std::vector<std::string> find_diverged(const epochs::Epoch& epoch, const Statuse
 }
 
 // Servers that one correct server of their site, at least, holds to be faulty.
-std::vector<std::string> find_accused(const epochs::Epoch& epoch, const Statuses& statuses,
-                                      std::set<ServerId>& faulty) {
+Problems find_accused(const epochs::Epoch& epoch, const Statuses& statuses,
+                      std::set<ServerId>& faulty) {
   // Who says it of each, by what they say. One that repeats itself is still one.
   std::map<ServerId, std::map<wire::Offence, std::set<ServerIndex>>> accused;
   for (const auto& [id, status] : statuses) {
@@ -87,7 +86,7 @@ std::vector<std::string> find_accused(const epochs::Epoch& epoch, const Statuses
       if (other) accused[{id.site, evidence.server()}][evidence.offence()].insert(id.server);
     }
   }
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [id, offences] : accused) {
     std::set<ServerIndex> accusers;
     auto most = offences.begin();
@@ -97,39 +96,34 @@ std::vector<std::string> find_accused(const epochs::Epoch& epoch, const Statuses
     }
     if (accusers.size() < epoch.config.sites[id.site].quorums().one_correct()) continue;
     faulty.insert(id);
-    problems.push_back(fmt::format("server {} is faulty, say {} others: it {}; {}",
-                                   epoch.member(id).label(), accusers.size(),
-                                   wire::to_string(most->first), how_to_replace(epoch.member(id))));
+    problems.push_back(make_problem("server_faulty", {.servers = {id}}, epoch.member(id).label(),
+                                    accusers.size(), wire::to_string(most->first),
+                                    how_to_replace(epoch.member(id))));
   }
   return problems;
 }
 
 // A single server may lie about whom it ignores, so its word names only itself.
-std::vector<std::string> find_ignored(const epochs::Epoch& epoch, const Statuses& statuses) {
-  std::vector<std::string> problems;
+Problems find_ignored(const epochs::Epoch& epoch, const Statuses& statuses) {
+  Problems problems;
   std::set<SiteId> sites;
   for (const ServerId id : ignored_servers(epoch.config, statuses)) {
     sites.insert(id.site);
-    problems.push_back(fmt::format(
-        "server {} is ignored by its site until you replace it; if the site has no quorum without "
-        "it, restart the other servers with --hear-convicted",
-        epoch.member(id).label()));
+    problems.push_back(make_problem("server_ignored", {.servers = {id}}, epoch.member(id).label()));
   }
   for (const auto& [id, status] : statuses) {
     if (sites.contains(id.site)) continue;
     if (std::ranges::none_of(status.evidence(), &wire::Evidence::ignored)) continue;
-    problems.push_back(fmt::format(
-        "server {} says that it ignores a convicted peer, which `steward status --json` names; if "
-        "the site has no quorum without that peer, restart this server with --hear-convicted",
-        epoch.member(id).label()));
+    problems.push_back(
+        make_problem("server_ignores_peer", {.servers = {id}}, epoch.member(id).label()));
   }
   return problems;
 }
 
 // Sites that lie, say as many others as include a correct one; each of these by the word of servers
 // that include a correct one.
-std::vector<std::string> find_accused_sites(const ClusterConfig& config, const Statuses& statuses,
-                                            std::set<SiteId>& faulty) {
+Problems find_accused_sites(const ClusterConfig& config, const Statuses& statuses,
+                            std::set<SiteId>& faulty) {
   std::map<SiteId, std::map<SiteId, std::set<ServerIndex>>> accused;
   for (const auto& [id, status] : statuses) {
     for (const wire::Evidence& evidence : status.evidence()) {
@@ -137,75 +131,67 @@ std::vector<std::string> find_accused_sites(const ClusterConfig& config, const S
       if (known && evidence.site() != id.site) accused[evidence.site()][id.site].insert(id.server);
     }
   }
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [site, accusers] : accused) {
     const auto sites = std::count_if(accusers.begin(), accusers.end(), [&](const auto& one) {
       return one.second.size() >= config.sites[one.first].quorums().one_correct();
     });
     if (sites < config.quorums().one_correct()) continue;
     faulty.insert(site);
-    problems.push_back(fmt::format(
-        "site {} lies, by the word of {} other site{}: it {}; more of its servers are in the wrong "
-        "hands than it tolerates",
-        config.sites[site].name, sites, sites == 1 ? "" : "s",
-        wire::to_string(wire::OFFENCE_TWO_PROPOSALS)));
+    problems.push_back(make_problem("site_faulty", {.sites = {site}}, config.sites[site].name,
+                                    sites, sites == 1 ? "" : "s",
+                                    wire::to_string(wire::OFFENCE_TWO_PROPOSALS)));
   }
   return problems;
 }
 
 // Servers that cannot sign for their site, because they miss a renewal of its key's shares.
-std::vector<std::string> find_shareless(const epochs::Epoch& epoch, const Statuses& statuses) {
-  std::vector<std::string> problems;
+Problems find_shareless(const epochs::Epoch& epoch, const Statuses& statuses) {
+  Problems problems;
   for (const auto& [id, status] : statuses) {
     if (status.own_share_epoch() == status.share_epoch()) continue;
-    problems.push_back(
-        fmt::format("server {} holds a key share of epoch {}, its site is at {}: it does not sign",
-                    epoch.member(id).label(), status.own_share_epoch(), status.share_epoch()));
+    problems.push_back(make_problem("share_outdated", {.servers = {id}}, epoch.member(id).label(),
+                                    status.own_share_epoch(), status.share_epoch()));
   }
   return problems;
 }
 
-std::vector<std::string> find_paused_renewals(const ClusterConfig& config,
-                                              const Statuses& statuses) {
-  std::vector<std::string> problems;
+Problems find_paused_renewals(const ClusterConfig& config, const Statuses& statuses) {
+  Problems problems;
   std::map<SiteId, std::uint32_t> paused;
   for (const auto& [id, status] : statuses) {
     if (status.refresh_phase() != "paused" || paused[id.site]++ != config.sites[id.site].faults)
       continue;
-    problems.push_back(fmt::format(
-        "site {} has paused its key renewals for a server without a current share: bring that "
-        "server back, or resume without it with 'steward keys refresh --site {}'",
-        config.sites[id.site].name, config.sites[id.site].name));
+    problems.push_back(make_problem("renewals_paused", {.sites = {id.site}},
+                                    config.sites[id.site].name, config.sites[id.site].name));
   }
   return problems;
 }
 
 // Servers that answer, and do not vote.
-std::vector<std::string> find_silent(const epochs::Epoch& epoch, const Statuses& statuses) {
-  std::vector<std::string> problems;
+Problems find_silent(const epochs::Epoch& epoch, const Statuses& statuses) {
+  Problems problems;
   for (const auto& [id, status] : statuses) {
     if (status.silent().empty() || status.stuck_us() > 0 || status.has_stuck_work()) continue;
-    problems.push_back(
-        fmt::format("server {} does not vote: it {}", epoch.member(id).label(), status.silent()));
+    problems.push_back(make_problem("server_not_voting", {.servers = {id}},
+                                    epoch.member(id).label(), status.silent()));
   }
   return problems;
 }
 
 // Keys that two servers run with.
-std::vector<std::string> find_twins(const epochs::Epoch& epoch, const Statuses& statuses) {
+Problems find_twins(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::map<ServerId, std::set<ServerId>> seen_by;
   for (const auto& [id, status] : statuses) {
     for (const wire::PeerStatus& peer : status.peers()) {
       if (peer.twin()) seen_by[{peer.site(), peer.server()}].insert(id);
     }
   }
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [id, others] : seen_by) {
     if (!include_correct(epoch.config, others)) continue;
-    problems.push_back(fmt::format(
-        "two servers run as {}, say {}: stop the one that does not belong there; the logs "
-        "of the others say from where both are connected",
-        epoch.member(id).label(), list_witnesses(epoch, others)));
+    problems.push_back(make_problem("duplicate_server", {.servers = {id}}, epoch.member(id).label(),
+                                    list_witnesses(epoch, others)));
   }
   return problems;
 }
@@ -235,19 +221,17 @@ std::map<ServerId, Opinions> collect_opinions(const Statuses& statuses) {
 }
 
 // Servers that have another cluster file than most others. Of two halves each is told of.
-std::vector<std::string> find_different(const epochs::Epoch& epoch, const Statuses& statuses) {
-  std::vector<std::string> problems;
+Problems find_different(const epochs::Epoch& epoch, const Statuses& statuses) {
+  Problems problems;
   for (const auto& [id, one] : collect_opinions(statuses)) {
     if (one.different.size() < one.equal || !include_correct(epoch.config, one.different)) continue;
     std::vector<std::string> names;
     for (const auto& [name, times] : one.settings) {
       if (2 * times >= one.different.size()) names.push_back(name);
     }
-    problems.push_back(fmt::format(
-        "server {} runs with another cluster file than {}: {} differ{}; give all the same, and "
-        "start again those that had another",
-        epoch.member(id).label(), list_witnesses(epoch, one.different), fmt::join(names, ", "),
-        names.size() == 1 ? "s" : ""));
+    problems.push_back(make_problem("cluster_file_differs", {.servers = {id}},
+                                    epoch.member(id).label(), list_witnesses(epoch, one.different),
+                                    fmt::join(names, ", "), names.size() == 1 ? "s" : ""));
   }
   return problems;
 }
@@ -256,7 +240,7 @@ std::vector<std::string> find_different(const epochs::Epoch& epoch, const Status
 // its links. Where it is as far as anybody, the cluster stands still.
 struct Standstill {
   bool of_all = false;
-  std::vector<std::string> problems;
+  Problems problems;
 };
 Standstill find_standstill(const epochs::Epoch& epoch, const Statuses& statuses,
                            const Reach& reach) {
@@ -283,14 +267,13 @@ Standstill find_standstill(const epochs::Epoch& epoch, const Statuses& statuses,
     witnesses.insert(one->second);
     found.of_all = include_correct(epoch.config, witnesses);
     if (!found.of_all) continue;
-    found.problems.push_back(fmt::format("updates wait, and none has been executed for {}, say {}",
-                                         words(one->first), list_witnesses(epoch, witnesses)));
+    found.problems.push_back(
+        make_problem("updates_stalled", {}, words(one->first), list_witnesses(epoch, witnesses)));
   }
   for (const auto& [site, servers] : behind) {
     if (servers.size() < epoch.config.sites[site].quorums().one_correct()) continue;
     found.problems.push_back(
-        fmt::format("site {}: updates wait there until it has caught up with the others",
-                    epoch.config.sites[site].name));
+        make_problem("site_behind", {.sites = {site}}, epoch.config.sites[site].name));
   }
   return found;
 }
@@ -304,9 +287,9 @@ bool lags_behind(const ClusterConfig& config, const wire::StatusReply& status, S
 }
 
 // Sites that have a working quorum, and in which a correct server has answered none of its clients.
-std::vector<std::string> find_unanswered(const ClusterConfig& config, const Statuses& statuses,
-                                         const Reach& reach) {
-  std::vector<std::string> problems;
+Problems find_unanswered(const ClusterConfig& config, const Statuses& statuses,
+                         const Reach& reach) {
+  Problems problems;
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     const Sequence of_site =
         reached(config, statuses, site, [](const auto& status) { return status.sequence(); });
@@ -321,21 +304,20 @@ std::vector<std::string> find_unanswered(const ClusterConfig& config, const Stat
     std::ranges::sort(waits, std::greater());
     const Duration confirmed = waits[witnesses - 1];
     if (confirmed < 2 * config.timeouts.view_change) continue;
-    problems.push_back(fmt::format("site {}: its clients have had no answer to a write for {}",
-                                   config.sites[site].name, words(confirmed)));
+    problems.push_back(make_problem("clients_unanswered", {.sites = {site}},
+                                    config.sites[site].name, words(confirmed)));
   }
   return problems;
 }
 
-std::vector<std::string> find_stalled_transfers(const epochs::Epoch& epoch,
-                                                const Statuses& statuses) {
+Problems find_stalled_transfers(const epochs::Epoch& epoch, const Statuses& statuses) {
   constexpr Duration kStalledAfter = 10s;
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [id, status] : statuses) {
     const Duration stalled = duration_of(status, wire::counters::kTransferStalledMs);
     if (stalled < kStalledAfter) continue;
-    problems.push_back(fmt::format("server {} fetches the state, and has made no progress for {}",
-                                   epoch.member(id).label(), words(stalled)));
+    problems.push_back(make_problem("server_fetch_stalled", {.servers = {id}},
+                                    epoch.member(id).label(), words(stalled)));
   }
   return problems;
 }
@@ -384,60 +366,58 @@ std::string describe_spare(const ClusterConfig& config, const Statuses& statuses
                                                    more_sites == 1 ? "" : "s"));
 }
 
-std::string describe_lost_quorum(const SiteConfig& site, const std::set<ServerId>& absent,
-                                 bool is_replaced) {
+Problem describe_lost_quorum(const ClusterConfig& config, SiteId site_id,
+                             const std::set<ServerId>& absent, bool is_replaced) {
+  const SiteConfig& site = config.sites[site_id];
   const auto absent_voters = static_cast<std::size_t>(std::ranges::count_if(
       absent, [&site](ServerId id) { return id.server < site.quorums().peers; }));
   const bool quorum_answers = site.servers.size() - absent_voters >= site.quorums().quorum();
-  return fmt::format("site {} cannot order updates: too few {}{}{}", site.name,
-                     site.has_executors() ? "trusted nodes" : "servers",
-                     quorum_answers ? " that vote, sign and hear each other" : "",
-                     is_replaced ? "; it leads, and another takes over" : "");
+  return make_problem("site_cannot_order", {.sites = {site_id}}, site.name,
+                      site.has_executors() ? "trusted nodes" : "servers",
+                      quorum_answers ? " that vote, sign and hear each other" : "",
+                      is_replaced ? "; it leads, and another takes over" : "");
 }
 
 // Sites that cannot order updates, or not with all of their servers.
-std::vector<std::string> judge_sites(const epochs::Epoch& epoch, const Statuses& statuses,
-                                     const Reach& reach) {
+Problems judge_sites(const epochs::Epoch& epoch, const Statuses& statuses, const Reach& reach) {
   const SiteId leads = leader_site(epoch, statuses).site;
-  std::vector<std::string> problems;
+  Problems problems;
   for (SiteId site = 0; site < epoch.config.sites.size(); ++site) {
     const SiteConfig& one = epoch.config.sites[site];
     const std::set<ServerId> absent = find_absent(epoch.config, statuses, site);
     if (!absent.empty()) {
-      problems.push_back(fmt::format("site {}: {} of {} servers answer{}", one.name,
-                                     one.members() - absent.size(), one.members(),
-                                     reach.hearsay(epoch, absent)));
+      problems.push_back(make_problem("servers_absent", {.sites = {site}, .servers = absent},
+                                      one.name, one.members() - absent.size(), one.members(),
+                                      reach.hearsay(epoch, absent)));
     }
     const std::size_t able = reach.able(site).size();
     const bool is_replaced = leads == site && !reach.able_sites().empty();
     if (able == 0) {
-      problems.push_back(describe_lost_quorum(one, absent, is_replaced));
+      problems.push_back(describe_lost_quorum(epoch.config, site, absent, is_replaced));
       continue;
     }
     if (reach.spare_executors(site) < 0) {
-      problems.push_back(
-          fmt::format("site {} cannot execute updates: fewer than {} of its executors have the "
-                      "state and hear a trusted node",
-                      one.name, one.holders().one_correct()));
+      problems.push_back(make_problem("site_cannot_execute", {.sites = {site}}, one.name,
+                                      one.holders().one_correct()));
     }
     if (const auto silence = site_silence(epoch.config, statuses, site);
         silence != wire::SITE_VOTES) {
       problems.push_back(
-          fmt::format("site {} does not vote: it {}", one.name, wire::to_string(silence)));
+          make_problem("site_not_voting", {.sites = {site}}, one.name, wire::to_string(silence)));
     }
     if (!leader_lives(epoch, statuses, site)) {
-      problems.push_back(fmt::format("site {}: its leader is gone, another takes over", one.name));
+      problems.push_back(make_problem("leader_gone", {.sites = {site}}, one.name));
     }
     if (is_replaced && !reach.able_sites().contains(site)) {
-      problems.push_back(fmt::format("site {} leads, and another takes over", one.name));
+      problems.push_back(make_problem("leader_site_gone", {.sites = {site}}, one.name));
     }
   }
   return problems;
 }
 
-std::vector<std::string> find_catch_ups(const ClusterConfig& config, const Statuses& statuses,
-                                        std::set<SiteId>& sites) {
-  std::vector<std::string> problems;
+Problems find_catch_ups(const ClusterConfig& config, const Statuses& statuses,
+                        std::set<SiteId>& sites) {
+  Problems problems;
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     if (!catches_up(config, statuses, site)) continue;
     sites.insert(site);
@@ -446,15 +426,13 @@ std::vector<std::string> find_catch_ups(const ClusterConfig& config, const Statu
   return problems;
 }
 
-std::vector<std::string> find_restore(const ClusterConfig& config, const Statuses& holders) {
+Problems find_restore(const ClusterConfig& config, const Statuses& holders) {
   std::set<ServerId> restoring;
   for (const auto& [id, status] : holders) {
     if (status.restoring()) restoring.insert(id);
   }
   if (!include_correct(config, restoring)) return {};
-  return {
-      "a restore is under way, and clients wait for it: if `steward restore` has stopped, run it "
-      "again, or with --cancel"};
+  return {make_problem("restore_under_way", {})};
 }
 
 }  // namespace
@@ -474,9 +452,7 @@ Lead leader_site(const epochs::Epoch& epoch, const Statuses& all) {
 Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   if (statuses.empty()) {
     Health unknown;
-    unknown.problems = {
-        "no server answers: start the servers, or check the network from here and the addresses in "
-        "the cluster file"};
+    unknown.problems = {make_problem("no_server_answers", {})};
     unknown.can_lose = "Nothing is known about its state.";
     return unknown;
   }
@@ -485,42 +461,41 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   const Statuses voters = without_executors(config, statuses);
   const Statuses holders = without_trusted_nodes(config, statuses);
   const Standstill standstill = find_standstill(epoch, voters, reach);
-  const std::vector<std::string> unanswered = find_unanswered(config, holders, reach);
+  const Problems unanswered = find_unanswered(config, holders, reach);
   const bool orders = !reach.able_sites().empty() && !standstill.of_all;
   Health health;
   health.orders = orders;
-  const std::vector<std::string> restore = find_restore(config, holders);
-  const std::vector<std::string> catch_ups = find_catch_ups(config, statuses, health.catching_up);
+  const Problems restore = find_restore(config, holders);
+  const Problems catch_ups = find_catch_ups(config, statuses, health.catching_up);
   const Readmissions readmissions = find_readmissions(epoch, voters, reach);
   health.to_readmit = readmissions.sites;
   health.healthy = orders && unanswered.empty() && restore.empty();
   for (const auto& [id, time] : missing_voters(config, statuses)) health.missing_votes.insert(id);
-  for (auto&& more :
-       {find_stuck(epoch, statuses),
-        find_stuck_work(epoch, statuses),
-        find_missing_votes(epoch, statuses),
-        standstill.problems,
-        unanswered,
-        reach.problems(epoch),
-        judge_sites(epoch, statuses, reach),
-        find_other_epochs(epoch, statuses),
-        find_twins(epoch, statuses),
-        find_different(epoch, statuses),
-        find_diverged(epoch, holders, health.diverged),
-        find_accused(epoch, voters, health.faulty),
-        find_ignored(epoch, voters),
-        find_accused_sites(config, voters, health.faulty_sites),
-        find_shareless(epoch, voters),
-        find_paused_renewals(config, voters),
-        find_dealt_apart(epoch, voters),
-        find_silent(epoch, statuses),
-        find_damaged(epoch, holders),
-        find_stalled_transfers(epoch, statuses),
-        readmissions.is_stopped ? std::vector<std::string>() : find_waiting(epoch, voters),
-        find_forks(config, voters),
-        restore,
-        catch_ups,
-        readmissions.problems}) {
+  for (auto&& more : {find_stuck(epoch, statuses),
+                      find_stuck_work(epoch, statuses),
+                      find_missing_votes(epoch, statuses),
+                      standstill.problems,
+                      unanswered,
+                      reach.problems(epoch),
+                      judge_sites(epoch, statuses, reach),
+                      find_other_epochs(epoch, statuses),
+                      find_twins(epoch, statuses),
+                      find_different(epoch, statuses),
+                      find_diverged(epoch, holders, health.diverged),
+                      find_accused(epoch, voters, health.faulty),
+                      find_ignored(epoch, voters),
+                      find_accused_sites(config, voters, health.faulty_sites),
+                      find_shareless(epoch, voters),
+                      find_paused_renewals(config, voters),
+                      find_dealt_apart(epoch, voters),
+                      find_silent(epoch, statuses),
+                      find_damaged(epoch, holders),
+                      find_stalled_transfers(epoch, statuses),
+                      readmissions.is_stopped ? Problems() : find_waiting(epoch, voters),
+                      find_forks(config, voters),
+                      restore,
+                      catch_ups,
+                      readmissions.problems}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!orders) {

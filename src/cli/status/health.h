@@ -3,9 +3,9 @@
 
 #include <set>
 #include <string>
-#include <vector>
 
 #include "cli/client/witnesses.h"
+#include "cli/status/problem.h"
 #include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
@@ -20,9 +20,9 @@ Lead leader_site(const epochs::Epoch& epoch, const Statuses& all);
 
 struct Health {
   bool healthy = false;  // updates are ordered, and no running site leaves its clients waiting
-  std::vector<std::string> problems;  // a line each
-  std::string can_lose;               // one sentence
-  bool orders = false;                // updates, even if the clients of some site wait
+  Problems problems;
+  std::string can_lose;  // one sentence
+  bool orders = false;   // updates, even if the clients of some site wait
   // Those whom the problems name, each on the word of at least one correct server.
   std::set<ServerId> faulty;
   std::set<ServerId> diverged;

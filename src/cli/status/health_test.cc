@@ -80,7 +80,7 @@ TEST(Health, NobodyAnswers) {
   const Health health = judge(abc(), {});
   EXPECT_FALSE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_TRUE(health.problems[0].starts_with("no server answers: start the servers"));
+  EXPECT_TRUE(health.problems[0].text.starts_with("no server answers: start the servers"));
   EXPECT_EQ(health.can_lose, "Nothing is known about its state.");
 }
 
@@ -91,7 +91,7 @@ TEST(Health, OnlyAQuorumOfSitesReplacesTheLeaderSite) {
     std::erase_if(statuses, [site](const auto& one) { return one.first.site == site; });
     return std::ranges::any_of(
         judge(epoch_of(config), statuses).problems,
-        [](const std::string& problem) { return problem.ends_with("another takes over"); });
+        [](const Problem& problem) { return problem.text.ends_with("another takes over"); });
   };
   EXPECT_TRUE(takes_over_without(0));
   EXPECT_FALSE(takes_over_without(1));
@@ -102,7 +102,7 @@ TEST(Health, ARestoreIsAProblemOnTheWordOfACorrectServer) {
   statuses.at({0, 0}).set_restoring(true);
   EXPECT_TRUE(judge(abc(), statuses).problems.empty());
   statuses.at({0, 1}).set_restoring(true);
-  EXPECT_TRUE(judge(abc(), statuses).problems.at(0).starts_with("a restore is under way"));
+  EXPECT_TRUE(judge(abc(), statuses).problems.at(0).text.starts_with("a restore is under way"));
   EXPECT_FALSE(judge(abc(), statuses).healthy);
 }
 
@@ -120,7 +120,7 @@ TEST(Health, ASiteWithoutItsLeaderFindsAnother) {
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);  // two sites of three
   ASSERT_EQ(health.problems.size(), 2U);
-  EXPECT_NE(health.problems[1].find("its leader is gone"), std::string::npos);
+  EXPECT_NE(health.problems[1].text.find("its leader is gone"), std::string::npos);
   EXPECT_NE(health.can_lose.find("1 more of a, 1 more of c (none of b)"), std::string::npos);
   EXPECT_NE(health.can_lose.find("1 whole site"), std::string::npos);
 }
@@ -133,7 +133,7 @@ TEST(Health, ASiteThatHasForgottenIsALostOne) {
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_TRUE(health.problems[0].starts_with("site b does not vote: it has forgotten"));
+  EXPECT_TRUE(health.problems[0].text.starts_with("site b does not vote: it has forgotten"));
   std::erase_if(statuses, [](const auto& one) { return one.first.site == 2; });
   EXPECT_FALSE(judge(abc(), statuses).healthy);
 }
@@ -152,7 +152,7 @@ TEST(Health, AServerThatForgotDoesNotCountAsOneThatVotes) {
   statuses[{0, 2}].set_silent("has forgotten");
   Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0], named("server <0.2> does not vote: it has forgotten"));
+  EXPECT_EQ(health.problems[0].text, named("server <0.2> does not vote: it has forgotten"));
   EXPECT_NE(health.can_lose.find("1 more of b, 1 more of c (none of a)"), std::string::npos);
   statuses[{0, 3}].set_silent("has forgotten");
   statuses[{1, 3}].set_silent("has forgotten");
@@ -167,7 +167,7 @@ TEST(Health, NamesTheServerWhoseStateDiffers) {
   statuses[{0, 1}].set_state_digest("older");
   const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find(named("server <2.3>")), std::string::npos);
+  EXPECT_NE(health.problems[0].text.find(named("server <2.3>")), std::string::npos);
 }
 
 TEST(Health, WhoLiesAboutItsStateAccusesNobody) {
@@ -192,9 +192,9 @@ TEST(Health, NamesAServerOnceEnoughOthersHoldEvidence) {
   accuse(3);
   const Health health = judge(epoch_of(config), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(
-      health.problems[0].find(named("server <1.2> is faulty, say 2 others: it gave a wrong share")),
-      std::string::npos);
+  EXPECT_NE(health.problems[0].text.find(
+                named("server <1.2> is faulty, say 2 others: it gave a wrong share")),
+            std::string::npos);
 }
 
 TEST(Health, SaysThatAServerIsIgnoredAndHowToHearItAgain) {
@@ -204,12 +204,12 @@ TEST(Health, SaysThatAServerIsIgnoredAndHowToHearItAgain) {
   evidence.set_ignored(true);
   const Health doubtful = judge(abc(), statuses);  // It may lie, so only it is named.
   ASSERT_EQ(doubtful.problems.size(), 1U);
-  EXPECT_TRUE(doubtful.problems.back().starts_with(named("server <1.0> says that it")));
+  EXPECT_TRUE(doubtful.problems.back().text.starts_with(named("server <1.0> says that it")));
   EXPECT_TRUE(doubtful.healthy);
   *statuses[{1, 3}].add_evidence() = evidence;
   const Health health = judge(abc(), statuses);
-  EXPECT_TRUE(health.problems.at(1).starts_with(named("server <1.2> is ignored by its site")));
-  EXPECT_TRUE(health.problems.at(1).ends_with("--hear-convicted"));
+  EXPECT_TRUE(health.problems.at(1).text.starts_with(named("server <1.2> is ignored by its site")));
+  EXPECT_TRUE(health.problems.at(1).text.ends_with("--hear-convicted"));
   EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos) << health.can_lose;
 }
 
@@ -228,9 +228,10 @@ TEST(Health, NamesASiteOnceOneCorrectSiteMustHoldEvidence) {
   accuse({0, 2});
   const Health health = judge(epoch_of(config), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0].rfind("site b lies, by the word of 1 other site: it signed two", 0),
-            0U)
-      << health.problems[0];
+  EXPECT_EQ(
+      health.problems[0].text.rfind("site b lies, by the word of 1 other site: it signed two", 0),
+      0U)
+      << health.problems[0].text;
 }
 
 TEST(Health, WordsOffencesItself) {
@@ -243,7 +244,7 @@ TEST(Health, WordsOffencesItself) {
   }
   const Health health = judge(epoch_of(config), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0],
+  EXPECT_EQ(health.problems[0].text,
             named("server <1.2> is faulty, say 2 others: it did wrong in a way that is not known "
                   "here; replace it: steward cluster replace-server --server {1.2} --address "
                   "HOST:PORT --out DIRECTORY"));
@@ -255,7 +256,7 @@ TEST(Health, NamesAServerWithoutAShareOfItsSitesEpoch) {
   statuses[{0, 3}].set_own_share_epoch(2);
   const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find(named("server <0.3> holds a key share of epoch 2")),
+  EXPECT_NE(health.problems[0].text.find(named("server <0.3> holds a key share of epoch 2")),
             std::string::npos);
   EXPECT_NE(health.can_lose.find("1 more of b, 1 more of c (none of a)"), std::string::npos);
 }
@@ -267,7 +268,7 @@ TEST(Health, TellsOfPausedRenewalsWhenACorrectServerDoes) {
   for (const ServerIndex server : {0U, 1U}) statuses[{1, server}].set_refresh_phase("paused");
   const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find("'steward keys refresh --site b'"), std::string::npos);
+  EXPECT_NE(health.problems[0].text.find("'steward keys refresh --site b'"), std::string::npos);
 }
 
 TEST(Health, TellsOfSharesFromTwoDealings) {
@@ -278,8 +279,8 @@ TEST(Health, TellsOfSharesFromTwoDealings) {
   }
   const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_NE(health.problems[0].find(named("<0.3>: 62")), std::string::npos);
-  EXPECT_NE(health.problems[0].find("one run of 'steward keys redeal'"), std::string::npos);
+  EXPECT_NE(health.problems[0].text.find(named("<0.3>: 62")), std::string::npos);
+  EXPECT_NE(health.problems[0].text.find("one run of 'steward keys redeal'"), std::string::npos);
   EXPECT_NE(health.can_lose.find("(none of a)"), std::string::npos);
 }
 
@@ -307,7 +308,7 @@ TEST(Health, ASiteThatIsCutOffIsToldWhileTheOthersGoOn) {
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0],
+  EXPECT_EQ(health.problems[0].text,
             "site c is cut off: it and the other sites have not heard each other for 12 seconds");
   EXPECT_NE(health.can_lose.find("1 more of a, 1 more of b, and no site"), std::string::npos)
       << health.can_lose;
@@ -318,7 +319,7 @@ TEST(Health, AllSitesApartOrderNothingThoughAllAnswer) {
   cut(statuses, [](ServerId one, ServerId other) { return one.site != other.site; });
   const Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
-  EXPECT_EQ(health.problems,
+  EXPECT_EQ(texts_of(health.problems),
             std::vector<std::string>{"the sites have not heard each other for 12 seconds"});
 }
 
@@ -329,7 +330,7 @@ TEST(Health, ThoseWhomWeReachAreTooFew) {
   EXPECT_FALSE(health.healthy);
   ASSERT_FALSE(health.problems.empty());
   EXPECT_EQ(
-      health.problems[0],
+      health.problems[0].text,
       "site a: 0 of 4 servers answer; the others hear the 4 servers of site a, so it is the way "
       "from here that is broken");
   for (ServerIndex server = 0; server < 4; ++server) {
@@ -337,7 +338,7 @@ TEST(Health, ThoseWhomWeReachAreTooFew) {
   }
   health = judge(abc(), statuses);
   EXPECT_EQ(
-      health.problems[0],
+      health.problems[0].text,
       "site a: 0 of 4 servers answer; the others have not heard the 4 servers of site a for 12 "
       "seconds");
 }
@@ -350,7 +351,7 @@ TEST(Health, ServersOfASiteThatDoNotHearEachOtherOrderNothing) {
   const Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
   ASSERT_GE(health.problems.size(), 2U);
-  EXPECT_EQ(health.problems[0],
+  EXPECT_EQ(health.problems[0].text,
             named("server <0.0> and <0.2> and <0.3> have not heard each other for 12 seconds"));
 }
 
@@ -362,7 +363,7 @@ TEST(Health, AServerThatHearsNobodyIsNamedAlone) {
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0],
+  EXPECT_EQ(health.problems[0].text,
             named("server <1.2> has not heard <0.0>, <0.1> and 9 others for 12 seconds"));
   EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos);
 }
@@ -378,7 +379,7 @@ TEST(Health, UpdatesThatWaitWhileAllHearEachOtherAreAStandstill) {
   const Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0],
+  EXPECT_EQ(health.problems[0].text,
             named("updates wait, and none has been executed for 9 seconds, say [0.1] and [0.2]"));
 }
 
@@ -391,7 +392,7 @@ TEST(Health, ASiteThatCatchesUpIsNoStandstill) {
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0],
+  EXPECT_EQ(health.problems[0].text,
             "site b: updates wait there until it has caught up with the others");
 }
 
@@ -407,7 +408,7 @@ TEST(Health, ASiteWhoseClientsGetNoAnswersIsUnhealthy) {
   const Health health = judge(abc(), statuses);
   EXPECT_FALSE(health.healthy);
   EXPECT_EQ(
-      health.problems,
+      texts_of(health.problems),
       std::vector<std::string>{"site b: its clients have had no answer to a write for 9 seconds"});
 }
 
@@ -433,7 +434,7 @@ TEST(Health, AStalledTransferIsAProblemOfItsServerAlone) {
   wire::add_counter(statuses[{0, 3}], wire::counters::kTransferStalledMs, 12'000);
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
-  EXPECT_EQ(health.problems,
+  EXPECT_EQ(texts_of(health.problems),
             std::vector<std::string>{
                 named("server <0.3> fetches the state, and has made no progress for 12 seconds")});
 }
@@ -468,7 +469,7 @@ TEST(Health, OneLiarInEachSiteTakesOutItselfAlone) {
   }
   const Health health = judge(epoch_of(config), statuses);
   EXPECT_TRUE(health.healthy);
-  for (const std::string& problem : health.problems) {
+  for (const std::string& problem : texts_of(health.problems)) {
     EXPECT_EQ(problem.rfind("server ", 0), 0U) << problem;
     EXPECT_EQ(problem.substr(problem.find('(') + 2, 2), ".0") << problem;
   }
@@ -485,9 +486,10 @@ TEST(Health, NamesAKeyThatTwoServersRunWith) {
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(
-      health.problems[0].rfind(named("two servers run as <1.2>, say [0.0] and [0.1]: stop"), 0), 0U)
-      << health.problems[0];
+  EXPECT_EQ(health.problems[0].text.rfind(
+                named("two servers run as <1.2>, say [0.0] and [0.1]: stop"), 0),
+            0U)
+      << health.problems[0].text;
 }
 
 TEST(Health, NamesTheServerWithAnotherClusterFile) {
@@ -500,11 +502,11 @@ TEST(Health, NamesTheServerWithAnotherClusterFile) {
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
   ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_EQ(health.problems[0].rfind(named("server <1.2> runs with another cluster file than "
-                                           "[0.0], [0.1] and 9 others: epoch differs; "),
-                                     0),
+  EXPECT_EQ(health.problems[0].text.rfind(named("server <1.2> runs with another cluster file than "
+                                                "[0.0], [0.1] and 9 others: epoch differs; "),
+                                          0),
             0U)
-      << health.problems[0];
+      << health.problems[0].text;
   EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos);  // it cannot help the others
 }
 
@@ -537,7 +539,7 @@ class TrustedHealth : public testing::Test {
 };
 
 TEST_F(TrustedHealth, EachRoleHasItsOwnMargin) {
-  EXPECT_EQ(health().problems, Lines{});
+  EXPECT_EQ(texts_of(health().problems), Lines{});
   EXPECT_EQ(health().can_lose,
             "It can still lose servers: 1 more of a's trusted nodes, 1 more of a's executors, and "
             "no site.");
@@ -554,13 +556,13 @@ TEST_F(TrustedHealth, ExecutorsDoNotMakeUpForTrustedNodes) {
   statuses_.erase({0, 1});
   statuses_.erase({0, 2});
   EXPECT_FALSE(health().healthy);
-  EXPECT_EQ(health().problems.back(), "site a cannot order updates: too few trusted nodes");
+  EXPECT_EQ(health().problems.back().text, "site a cannot order updates: too few trusted nodes");
 }
 
 TEST_F(TrustedHealth, AnExecutorCountsOnlyIfItHearsATrustedNode) {
   cut(statuses_, [](ServerId one, ServerId other) { return one.server > 3 && other.server < 3; });
   EXPECT_FALSE(health().healthy);
-  EXPECT_EQ(health().problems.back(),
+  EXPECT_EQ(health().problems.back().text,
             "site a cannot execute updates: fewer than 2 of its executors have the state and hear "
             "a trusted node");
 }
@@ -579,16 +581,16 @@ TEST_F(TrustedHealth, OneTrustedNodeIsBelievedAndOneExecutorIsNot) {
   statuses_.at({0, 3}).set_wide_view(7);
   stand_still(statuses_, {0, 3});
   EXPECT_TRUE(health().healthy);
-  EXPECT_EQ(health().problems, Lines{});
+  EXPECT_EQ(texts_of(health().problems), Lines{});
   EXPECT_EQ(leader_site(epoch_of(config_), statuses_).view, 0U);
   accuse(0, 3);
   ASSERT_EQ(health().problems.size(), 1U);
-  EXPECT_TRUE(health().problems[0].starts_with(named("server <0.3> is faulty")));
+  EXPECT_TRUE(health().problems[0].text.starts_with(named("server <0.3> is faulty")));
 }
 
 TEST_F(TrustedHealth, OnlyTheStatesOfExecutorsAreCompared) {
   statuses_.at({0, 4}).set_state_digest("other");
-  EXPECT_EQ(health().problems,
+  EXPECT_EQ(texts_of(health().problems),
             Lines{named(
                 "server <0.4> holds another state than 2 others at sequence 7; replace it: steward "
                 "cluster replace-server --server {0.4} --address HOST:PORT --out DIRECTORY")});

@@ -25,12 +25,12 @@ bool dealt_apart(const wire::StatusReply& one, const wire::StatusReply& other) {
          one.share_dealing() != other.share_dealing();
 }
 
-std::vector<std::string> find_dealt_apart(const epochs::Epoch& epoch, const Statuses& statuses) {
+Problems find_dealt_apart(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::map<SiteId, std::map<Bytes, std::set<ServerId>>> holders;
   for (const auto& [id, status] : statuses) {
     if (is_dealt_offline(status)) holders[id.site][status.share_dealing()].insert(id);
   }
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [site, dealings] : holders) {
     if (dealings.size() < 2) continue;
     std::vector<std::string> groups;
@@ -39,11 +39,8 @@ std::vector<std::string> find_dealt_apart(const epochs::Epoch& epoch, const Stat
           fmt::format("{}: {}", list_machines(epoch, servers),
                       dealing.empty() ? "the ceremony's" : to_hex(dealing.substr(0, 8))));
     }
-    problems.push_back(
-        fmt::format("the servers of site {} hold key shares of different dealings ({}), which do "
-                    "not combine: give all of them cluster.pub and site.share from one run of "
-                    "'steward keys redeal', and restart them",
-                    epoch.config.sites[site].name, fmt::join(groups, "; ")));
+    problems.push_back(make_problem("dealings_differ", {.sites = {site}},
+                                    epoch.config.sites[site].name, fmt::join(groups, "; ")));
   }
   return problems;
 }

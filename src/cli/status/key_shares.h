@@ -3,9 +3,9 @@
 
 #include <set>
 #include <string>
-#include <vector>
 
 #include "cli/client/witnesses.h"
+#include "cli/status/problem.h"
 #include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
@@ -14,7 +14,7 @@ namespace steward::cli {
 bool dealt_apart(const wire::StatusReply& one, const wire::StatusReply& other);
 
 // Sites whose servers hold such shares, with the remedy; a line each.
-std::vector<std::string> find_dealt_apart(const epochs::Epoch& epoch, const Statuses& statuses);
+Problems find_dealt_apart(const epochs::Epoch& epoch, const Statuses& statuses);
 
 // Numbers are those that f+1 servers have reached, so that one correct server has.
 struct Renewals {

@@ -177,7 +177,7 @@ std::vector<Reach::Deafness> Reach::find_deafness() const {
 }
 
 // Sites that have nothing to do with each other; takes what is told out of `deafness`.
-void Reach::tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>& problems) const {
+void Reach::tell_sites(std::vector<Deafness>& deafness, Problems& problems) const {
   std::set<SiteId> answering;
   std::set<std::pair<SiteId, SiteId>> linked;
   for (const auto& [id, status] : statuses_) {
@@ -186,13 +186,14 @@ void Reach::tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>
       if (hear_each_other(id, other)) linked.insert({id.site, other.site});
     }
   }
-  const auto tell = [&](const std::string& who, const auto& concerns) {
+  const auto tell = [&](const std::set<SiteId>& sites, const std::string& who,
+                        const auto& concerns) {
     std::optional<Duration> silence;
     for (const Deafness& one : deafness) {
       if (concerns(one)) silence = std::min(one.silence, silence.value_or(one.silence));
     }
     if (!silence) return;  // they hear each other, and have different cluster files
-    problems.push_back(fmt::format("{} not heard each other for {}", who, words(*silence)));
+    problems.push_back(make_problem("sites_disconnected", {.sites = sites}, who, words(*silence)));
     std::erase_if(deafness, concerns);
   };
   const auto between_sites = [](const Deafness& one) { return one.server.site != one.other.site; };
@@ -203,10 +204,13 @@ void Reach::tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>
     });
     if (!linked_with_one) alone.insert(site);
   }
-  if (answering.size() > 2 && alone == answering) return tell("the sites have", between_sites);
+  if (answering.size() > 2 && alone == answering) {
+    return tell(answering, "the sites have", between_sites);
+  }
   for (const SiteId site : alone) {
     if (answering.size() == 2) break;
-    tell(fmt::format("site {} is cut off: it and the other sites have", config_.sites[site].name),
+    tell({site},
+         fmt::format("site {} is cut off: it and the other sites have", config_.sites[site].name),
          [&](const Deafness& one) {
            return between_sites(one) && (one.server.site == site || one.other.site == site);
          });
@@ -214,7 +218,8 @@ void Reach::tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>
   for (const SiteId one : answering) {
     for (const SiteId other : answering) {
       if (other <= one || linked.contains({one, other})) continue;
-      tell(fmt::format("sites {} and {} have", config_.sites[one].name, config_.sites[other].name),
+      tell({one, other},
+           fmt::format("sites {} and {} have", config_.sites[one].name, config_.sites[other].name),
            [one, other](const Deafness& between) {
              return std::minmax(between.server.site, between.other.site) == std::minmax(one, other);
            });
@@ -224,7 +229,7 @@ void Reach::tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>
 
 // The server with which most is wrong, which would be the one that lies.
 void Reach::tell_worst(const epochs::Epoch& epoch, std::vector<Deafness>& deafness,
-                       std::vector<std::string>& problems) {
+                       Problems& problems) {
   std::map<ServerId, int> wrong;
   for (const Deafness& one : deafness) {
     ++wrong[one.server];
@@ -248,22 +253,25 @@ void Reach::tell_worst(const epochs::Epoch& epoch, std::vector<Deafness>& deafne
   });
   const std::string since = words(silence);
   if (unheard == deaf) {
-    problems.push_back(fmt::format("server {} and {} have not heard each other for {}",
-                                   epoch.member(worst).label(), list_machines(epoch, deaf), since));
+    problems.push_back(make_problem("server_disconnected", {.servers = {worst}},
+                                    epoch.member(worst).label(), list_machines(epoch, deaf),
+                                    since));
     return;
   }
   if (!unheard.empty()) {
-    problems.push_back(fmt::format("server {} has not heard {} for {}", epoch.member(worst).label(),
-                                   list_machines(epoch, unheard), since));
+    problems.push_back(make_problem("server_does_not_hear", {.servers = {worst}},
+                                    epoch.member(worst).label(), list_machines(epoch, unheard),
+                                    since));
   }
   if (!deaf.empty()) {
-    problems.push_back(fmt::format("server {} has not been heard by {} for {}",
-                                   epoch.member(worst).label(), list_machines(epoch, deaf), since));
+    problems.push_back(make_problem("server_not_heard", {.servers = {worst}},
+                                    epoch.member(worst).label(), list_machines(epoch, deaf),
+                                    since));
   }
 }
 
-std::vector<std::string> Reach::problems(const epochs::Epoch& epoch) const {
-  std::vector<std::string> problems;
+Problems Reach::problems(const epochs::Epoch& epoch) const {
+  Problems problems;
   std::vector<Deafness> deafness = find_deafness();
   tell_sites(deafness, problems);
   while (!deafness.empty()) tell_worst(epoch, deafness, problems);

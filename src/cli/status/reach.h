@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/client/witnesses.h"
+#include "cli/status/problem.h"
 #include "common/metrics.h"
 #include "protocol/epochs/epoch.h"
 
@@ -36,7 +37,7 @@ class Reach {
 
   // Who does not hear whom, of those that answer, and for how long: a line each, as few as tell
   // all.
-  std::vector<std::string> problems(const epochs::Epoch& epoch) const;
+  Problems problems(const epochs::Epoch& epoch) const;
 
   // What the others know of servers that do not answer, as the end of a sentence; it may be
   // nothing.
@@ -53,9 +54,9 @@ class Reach {
   bool hear_each_other(ServerId one, ServerId other) const;
   bool joins(SiteId one, SiteId other) const;
   std::vector<Deafness> find_deafness() const;
-  void tell_sites(std::vector<Deafness>& deafness, std::vector<std::string>& problems) const;
+  void tell_sites(std::vector<Deafness>& deafness, Problems& problems) const;
   static void tell_worst(const epochs::Epoch& epoch, std::vector<Deafness>& deafness,
-                         std::vector<std::string>& problems);
+                         Problems& problems);
 
   const ClusterConfig& config_;
   const Statuses& statuses_;

@@ -98,17 +98,13 @@ bool has_copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
   return copies && !copies->empty();
 }
 
-std::string describe_stop(const epochs::Epoch& epoch, const Statuses& voters) {
+Problem describe_stop(const epochs::Epoch& epoch, const Statuses& voters) {
   const auto copies = copies_to_revive(epoch, voters);
   const std::string revival =
       copies ? how_to_revive(epoch, voters) + ". If the copies are older"
              : fmt::format("It cannot be revived, because {}. If that stays so",
                            copies.error().message);
-  return fmt::format(
-      "the cluster has stopped, because too many sites may have lost state. {}, take a snapshot of "
-      "a site whose disks have run in this epoch, or else use an earlier backup, and restore it "
-      "into a cluster with new keys: see \"Replace the cluster\" in docs/recovery.md",
-      revival);
+  return make_problem("cluster_stopped", {}, revival);
 }
 
 }  // namespace
@@ -154,22 +150,20 @@ Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voter
     }
     const std::string& name = epoch.config.sites[site].name;
     if (has_lost_quorum(epoch.config, voters, site)) {
-      found.problems.push_back(fmt::format(
-          "site {} cannot regain its vote by itself, because {} may have lost state: {}", name,
-          list_machines(epoch, lost), how_to_readmit(epoch.config, voters, site, reach, found)));
+      found.problems.push_back(make_problem(
+          "site_lost_state", {.sites = {site}, .servers = lost}, name, list_machines(epoch, lost),
+          how_to_readmit(epoch.config, voters, site, reach, found)));
     } else if (!overdue.empty() && !found.is_stopped) {
-      found.problems.push_back(
-          fmt::format("site {}: the recovery of {} is overdue; start what is down, and if that "
-                      "does not help, {}",
-                      name, list_machines(epoch, overdue),
-                      how_to_readmit(epoch.config, voters, site, reach, found)));
+      found.problems.push_back(make_problem(
+          "recovery_overdue", {.sites = {site}, .servers = overdue}, name,
+          list_machines(epoch, overdue), how_to_readmit(epoch.config, voters, site, reach, found)));
     }
   }
   if (found.is_stopped) {
     found.problems.push_back(describe_stop(epoch, voters));
   } else if (reach.able_sites().empty() && has_copies_to_revive(epoch, voters)) {
-    found.problems.push_back("some servers still wait on copies of their disks. " +
-                             how_to_revive(epoch, voters));
+    found.problems.push_back(
+        make_problem("copies_await_revival", {}, how_to_revive(epoch, voters)));
   }
   return found;
 }

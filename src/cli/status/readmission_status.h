@@ -4,17 +4,17 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "cli/client/witnesses.h"
+#include "cli/status/problem.h"
 #include "cli/status/reach.h"
 #include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
 
 struct Readmissions {
-  std::set<SiteId> sites;             // for which `steward cluster readmit` is the remedy
-  std::vector<std::string> problems;  // Each line ends with its remedy.
+  std::set<SiteId> sites;   // for which `steward cluster readmit` is the remedy
+  Problems problems;        // Each line ends with its remedy.
   bool is_stopped = false;  // So many sites have lost state that the others are no quorum.
 };
 

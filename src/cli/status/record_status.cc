@@ -39,17 +39,17 @@ std::string describe_scrubs(const epochs::Epoch& epoch, const Statuses& statuses
                             all ? "These servers" : "The others", age_in_words(*oldest));
 }
 
-std::vector<std::string> find_damaged(const epochs::Epoch& epoch, const Statuses& statuses) {
+Problems find_damaged(const epochs::Epoch& epoch, const Statuses& statuses) {
   const bool alone = epoch.config.sites.size() == 1 && epoch.config.sites[0].holders().peers == 1;
   const char* const without_source =
       alone ? "and the cluster has no other copy: restore a backup (docs/recovery.md)"
             : "and waits for a server that can give them: start those that are down";
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [id, status] : statuses) {
     const auto health = wire::RecordHealth::of(status);
     if (health.damaged == 0) continue;
-    problems.push_back(fmt::format(
-        "server {} has damaged records in {} range{}, {}", epoch.member(id).label(), health.damaged,
+    problems.push_back(make_problem(
+        "records_damaged", {.servers = {id}}, epoch.member(id).label(), health.damaged,
         health.damaged == 1 ? "" : "s",
         health.without_source != 0 ? without_source : "and is fetching them from other servers"));
   }

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "cli/client/witnesses.h"
+#include "cli/status/problem.h"
 #include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
@@ -14,6 +14,6 @@ namespace steward::cli {
 std::string describe_scrubs(const epochs::Epoch& epoch, const Statuses& statuses);
 
 // Servers whose records are damaged now.
-std::vector<std::string> find_damaged(const epochs::Epoch& epoch, const Statuses& statuses);
+Problems find_damaged(const epochs::Epoch& epoch, const Statuses& statuses);
 
 }  // namespace steward::cli

@@ -1,7 +1,5 @@
 #include "cli/status/recovery_status.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <map>
 #include <set>
@@ -26,7 +24,7 @@ std::map<SiteId, std::set<ServerId>> stopped_by_site(const Statuses& statuses) {
 
 }  // namespace
 
-std::vector<std::string> find_waiting(const epochs::Epoch& epoch, const Statuses& statuses) {
+Problems find_waiting(const epochs::Epoch& epoch, const Statuses& statuses) {
   std::map<std::pair<SiteId, SiteId>, std::set<ServerId>> for_site;
   std::map<ServerId, std::set<ServerId>> for_server;
   for (const auto& [id, status] : statuses) {
@@ -38,29 +36,27 @@ std::vector<std::string> find_waiting(const epochs::Epoch& epoch, const Statuses
       }
     }
   }
-  std::vector<std::string> problems;
+  Problems problems;
   for (const auto& [sites, servers] : for_site) {
     if (!speak_for_site(epoch.config, servers)) continue;
-    problems.push_back(fmt::format(
-        "site {} waits for site {}: start or reconnect that site; if it has never run or is lost "
-        "for good, run `steward gone --site {}`",
-        epoch.config.sites[sites.first].name, epoch.config.sites[sites.second].name,
-        epoch.config.sites[sites.second].name));
+    problems.push_back(make_problem(
+        "site_awaited", {.sites = {sites.second}}, epoch.config.sites[sites.first].name,
+        epoch.config.sites[sites.second].name, epoch.config.sites[sites.second].name));
   }
   for (const auto& [id, servers] : for_server) {
     // A site that tolerates Byzantine servers needs a quorum, and no statement replaces that.
     if (epoch.config.sites[id.site].quorums().byzantine) continue;
-    problems.push_back(fmt::format(
-        "server {} is awaited by {}: {} lost for good, run `steward gone --server {}`",
-        epoch.member(id).label(), list_witnesses(epoch, servers),
-        statuses.contains(id) ? "it cannot answer in quarantine; if its original disk is"
-                              : "start it; if it has never run or is",
-        epoch.member(id).name()));
+    problems.push_back(make_problem("server_awaited", {.servers = {id}}, epoch.member(id).label(),
+                                    list_witnesses(epoch, servers),
+                                    statuses.contains(id)
+                                        ? "it cannot answer in quarantine; if its original disk is"
+                                        : "start it; if it has never run or is",
+                                    epoch.member(id).name()));
   }
   return problems;
 }
 
-std::vector<std::string> find_forks(const ClusterConfig& config, const Statuses& statuses) {
+Problems find_forks(const ClusterConfig& config, const Statuses& statuses) {
   std::map<std::pair<SiteId, SiteId>, std::set<ServerId>> reports;
   for (const auto& [id, status] : statuses) {
     for (const SiteId site : status.fork().sites()) {
@@ -71,20 +67,15 @@ std::vector<std::string> find_forks(const ClusterConfig& config, const Statuses&
   for (const auto& [sites, servers] : reports) {
     if (speak_for_site(config, servers)) pairs.insert(std::minmax(sites.first, sites.second));
   }
-  std::vector<std::string> problems;
+  Problems problems;
   problems.reserve(pairs.size());
   for (const auto& [one, other] : pairs) {
-    problems.push_back(fmt::format(
-        "sites {} and {} hold different states at the same checkpoint. Steward cannot tell which "
-        "is right: see \"Sites hold different states\" in docs/recovery.md",
-        config.sites[one].name, config.sites[other].name));
+    problems.push_back(make_problem("sites_forked", {.sites = {one, other}}, config.sites[one].name,
+                                    config.sites[other].name));
   }
   for (const auto& [site, servers] : stopped_by_site(statuses)) {
     if (!speak_for_site(config, servers)) continue;
-    problems.push_back(fmt::format(
-        "site {} has stopped answering and keeps its data, which may hold acknowledged writes that "
-        "the others lack",
-        config.sites[site].name));
+    problems.push_back(make_problem("site_stopped", {.sites = {site}}, config.sites[site].name));
   }
   return problems;
 }

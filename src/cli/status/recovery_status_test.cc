@@ -9,9 +9,9 @@
 namespace steward::cli {
 namespace {
 
-bool says(const std::vector<std::string>& lines, const std::vector<std::string>& parts) {
-  return std::ranges::equal(lines, parts, [](const std::string& line, const std::string& part) {
-    return line.find(part) != std::string::npos;
+bool says(const Problems& lines, const std::vector<std::string>& parts) {
+  return std::ranges::equal(lines, parts, [](const Problem& line, const std::string& part) {
+    return line.text.find(part) != std::string::npos;
   });
 }
 

@@ -314,12 +314,26 @@ nlohmann::json clock_of(ServerId id, const wire::StatusReply& status, const Cloc
           {"offset_s", offset == clocks.offsets.end() ? nullptr : signed_seconds(offset->second)}};
 }
 
+// Subjects are given by name, because their numbers may shift in the next epoch.
+nlohmann::json codes_of(const epochs::Epoch& epoch, const Problems& problems) {
+  nlohmann::json out = nlohmann::json::array();
+  for (const auto& [code, subject, text] : problems) {
+    nlohmann::json sites = nlohmann::json::array();
+    nlohmann::json servers = nlohmann::json::array();
+    for (const SiteId site : subject.sites) sites.push_back(epoch.config.sites.at(site).name);
+    for (const ServerId id : subject.servers) servers.push_back(epoch.member(id).name());
+    out.push_back({{"code", code}, {"subject", {{"sites", sites}, {"servers", servers}}}});
+  }
+  return out;
+}
+
 void print_json(const epochs::Epoch& epoch, const Statuses& statuses, const Failures& failures,
                 const Health& health, const Clocks& clocks) {
   nlohmann::json out = {{"cluster", epoch.config.name},
                         {"healthy", health.healthy},
                         {"can_lose", health.can_lose},
-                        {"problems", health.problems},
+                        {"problems", texts_of(health.problems)},
+                        {"problem_codes", codes_of(epoch, health.problems)},
                         {"sites_catching_up", health.catching_up},
                         {"sites_to_readmit", health.to_readmit}};
   const MemoryFigures memory = believed_memory(epoch.config, statuses);
@@ -462,7 +476,7 @@ void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Fai
   fmt::print("{}", describe_builds(epoch.config, statuses));
   fmt::print("The configuration is that of epoch {}.\n", epoch.number);
   if (change.is_pending) fmt::print("{}\n", describe_pending_change(change));
-  for (const std::string& problem : health.problems) fmt::print("! {}\n", problem);
+  for (const Problem& problem : health.problems) fmt::print("! {}\n", problem.text);
   fmt::print("{} {}\n", health.healthy ? "The cluster works." : "The cluster is unhealthy.",
              health.can_lose);
 }
@@ -517,9 +531,11 @@ int run(const StatusFlags& flags) {
   const epochs::Chain& chain = flags.connection.loaded->chain;
   const epochs::Epoch& epoch = chain.current();
   Health health = judge(epoch, statuses);
-  for (const auto& warning :
-       {epochs::warning_about_size(chain), epochs::warning_about_recovery(epoch)}) {
-    if (warning) health.problems.push_back(*warning);
+  if (const auto warning = epochs::warning_about_size(chain)) {
+    health.problems.push_back(make_problem("chain_nearly_full", {}, *warning));
+  }
+  if (const auto warning = epochs::warning_about_recovery(epoch)) {
+    health.problems.push_back(make_problem("epoch_recovery_ignored", {}, *warning));
   }
   const Clocks clocks = judge_clocks(epoch, statuses, heard->round_trips);
   health.problems.insert(health.problems.end(), clocks.problems.begin(), clocks.problems.end());

@@ -34,8 +34,8 @@ struct ConnectedSites {
 
   Health health() const { return judge(epoch_of(config), statuses); }
   bool says(const std::string& part) const {
-    return std::ranges::any_of(health().problems, [&part](const std::string& line) {
-      return line.find(named(part)) != std::string::npos;
+    return std::ranges::any_of(health().problems, [&part](const Problem& problem) {
+      return problem.text.find(named(part)) != std::string::npos;
     });
   }
 

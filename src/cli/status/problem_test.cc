@@ -1,0 +1,91 @@
+#include "cli/status/problem.h"
+
+#include <fmt/core.h>
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <fstream>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cli/status/testing/connected_sites.h"
+
+namespace steward::cli {
+namespace {
+
+constexpr std::string_view kHeadOfProblemTable = "| Code | The line says | What to do |";
+
+std::string table_of_problem_kinds() {
+  std::string table = fmt::format("{}\n|---|---|---|\n", kHeadOfProblemTable);
+  for (const ProblemKind& kind : kProblemKinds) {
+    table += fmt::format("| `{}` | {} | {} |\n", kind.code, kind.excerpt, kind.remedy);
+  }
+  for (std::size_t at = 0; (at = table.find("{}", at)) != std::string::npos;) {
+    table.replace(at, 2, "…");
+  }
+  return table;
+}
+
+std::string problem_table_in_manual() {
+  std::ifstream page(STEWARD_DOCS "/operations.md");
+  std::string table;
+  for (std::string line; std::getline(page, line);) {
+    if (table.empty() && line != kHeadOfProblemTable) continue;
+    if (line.empty()) break;
+    table += line + "\n";
+  }
+  return table;
+}
+
+TEST(ProblemKinds, TheManualHasTheirTable) {
+  const std::string table = table_of_problem_kinds();
+  EXPECT_TRUE(problem_table_in_manual() == table)
+      << "The table of problems in docs/operations.md is stale. Replace it with the output of\n"
+         "  build/release/src/cli/cli_test --gtest_filter='ProblemKinds.*' | grep '^|'\n"
+      << table;
+}
+
+TEST(ProblemKinds, CodesDifferAndExcerptsComeFromTheSentences) {
+  std::set<std::string_view> codes;
+  for (const ProblemKind& kind : kProblemKinds) {
+    EXPECT_TRUE(codes.insert(kind.code).second) << kind.code;
+    if (kind.sentence == "{}") continue;  // Another module words it.
+    EXPECT_NE(kind.sentence.find(kind.excerpt), std::string_view::npos) << kind.code;
+  }
+}
+
+std::vector<std::string> codes_and_subjects(const ConnectedSites& cluster) {
+  std::vector<std::string> lines;
+  for (const Problem& problem : cluster.health().problems) {
+    std::string& line = lines.emplace_back(problem.code);
+    for (const SiteId site : problem.subject.sites) line += " " + cluster.config.sites[site].name;
+    for (const ServerId id : problem.subject.servers) line += " " + to_string(id);
+  }
+  return lines;
+}
+
+TEST(ProblemSubjects, AreServersSitesOrTheWholeCluster) {
+  ConnectedSites cluster;
+  cluster.statuses.erase({1, 2});
+  cluster.statuses.erase({1, 3});
+  cluster.statuses.at({2, 1}).set_silent("says {}");
+  for (auto& [id, status] : cluster.statuses) status.set_restoring(true);
+  EXPECT_EQ(codes_and_subjects(cluster),
+            (std::vector<std::string>{"servers_absent b 1.2 1.3", "site_cannot_order b",
+                                      "server_not_voting 2.1", "restore_under_way"}));
+}
+
+TEST(ProblemSubjects, LeaveOutThoseThatReport) {
+  ConnectedSites cluster;
+  for (const ServerId witness : {ServerId{0, 0}, ServerId{0, 1}}) {
+    cluster.statuses.at(witness).add_evidence()->set_server(3);
+    cluster.statuses.at(witness).mutable_wait()->add_sites(2);
+  }
+  EXPECT_EQ(codes_and_subjects(cluster),
+            (std::vector<std::string>{"server_faulty 0.3", "site_awaited c"}));
+}
+
+}  // namespace
+}  // namespace steward::cli
