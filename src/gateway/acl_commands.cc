@@ -23,9 +23,9 @@ kv::AccessRule shown_rule(const Shared& shared, BytesView user) {
   return rule;
 }
 
-void list_category(std::string_view category, kv::Values& names) {
+void list_category(kv::Category category, kv::Values& names) {
   const auto add = [&](const kv::CommandSpec& spec) {
-    if (!spec.stands_for.empty() || !kv::has_word(spec.categories, category)) return;
+    if (!spec.stands_for.empty() || !spec.categories.has(category)) return;
     if (spec.subcommands.empty()) return names.add_values()->set_bulk(Bytes(spec.name));
     for (std::string_view rest = spec.subcommands; !rest.empty();) {
       const std::string_view word = rest.substr(0, rest.find(' '));
@@ -50,12 +50,12 @@ void run_acl_cat(Shared& /*shared*/, Session& /*session*/, const kv::Command& co
       reply.mutable_array()->add_values()->set_bulk(Bytes(name));
     return;
   }
-  const std::string category = kv::lower_case(command.args(2));
-  if (std::ranges::count(kv::kCategories, category) == 0) {
+  const auto category = kv::category_called(kv::lower_case(command.args(2)));
+  if (!category) {
     return kv::set_error(reply,
                          "ERR Unknown category '" + kv::quotable(command.args(2), 128) + "'");
   }
-  list_category(category, *reply.mutable_array());
+  list_category(*category, *reply.mutable_array());
 }
 
 void run_acl_getuser(Shared& shared, Session& /*session*/, const kv::Command& command,

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/local_commands.h"
+
 namespace steward::gateway {
 
 void Backlog::receive(BytesView bytes, bool is_authenticated) {
@@ -27,7 +29,10 @@ void Backlog::parse(BytesView& bytes, bool is_authenticated) {
 const ParsedCommand* Backlog::peek(bool is_authenticated) {
   if (commands_.empty() && !unparsed_.empty())
     receive(std::exchange(unparsed_, {}), is_authenticated);
-  return commands_.empty() ? nullptr : &commands_.front();
+  if (commands_.empty()) return nullptr;
+  ParsedCommand& next = commands_.front();
+  if (next.row.spec == nullptr) next.row = look_up(next.command);
+  return &next;
 }
 
 ParsedCommand Backlog::take() {

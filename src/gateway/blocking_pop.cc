@@ -45,13 +45,13 @@ bool BlockingPop::begin(const kv::CommandSpec& spec, const kv::Command& command)
 std::optional<kv::Command> BlockingPop::make_read() const {
   const Permissions& rules = shared_.permissions;
   if (!kv::has_valid_options(*spec_, command_) || !rules.is_current ||
-      rules.permit(session_.login).check(*spec_, command_)) {
+      rules.permit(session_.login).check({*spec_, command_})) {
     return std::nullopt;
   }
   kv::Command read;
   read.add_args("exists");
   for (const Bytes& key : kv::sources_of(*spec_, command_)) read.add_args(key);
-  if (rules.table.permit_of_key("").check(*kv::find_command("exists"), read)) return std::nullopt;
+  if (rules.table.permit_of_key("").check(kv::check(read))) return std::nullopt;
   return read;
 }
 

@@ -8,7 +8,6 @@
 
 #include "common/bytes.h"
 #include "crypto/secret.h"
-#include "service/kv/command_table.h"
 #include "service/kv/key_hash.h"
 
 namespace steward::gateway {
@@ -82,9 +81,7 @@ bool could_stall(const kv::Command& command) {
 }  // namespace
 
 std::optional<std::string> check_script_arguments(const kv::Command& command) {
-  const kv::CommandSpec* spec = kv::find_command(command.args(0));
-  const bool runs_script = spec != nullptr && (spec->name == "eval" || spec->name == "evalsha");
-  if (!runs_script || !could_stall(command)) return std::nullopt;
+  if (!could_stall(command)) return std::nullopt;
   StringChains chains;
   std::uint64_t steps = 0;
   for (int i = kFirstScriptArgument; i < command.args_size(); ++i) {

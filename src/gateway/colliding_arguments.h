@@ -12,7 +12,7 @@
 namespace steward::gateway {
 
 // It returns the error for an EVAL or EVALSHA whose keys and arguments would cost each server about
-// a second or more, and nullopt for any other command.
+// a second or more.
 std::optional<std::string> check_script_arguments(const kv::Command& command);
 
 }  // namespace steward::gateway

@@ -36,10 +36,12 @@ std::string in_unhashed_bytes(int number) {
 TEST(CollidingArguments, AreRefusedOnceTheyCostSeconds) {
   EXPECT_FALSE(refuses_call_with(20'000, in_unhashed_bytes));
   for (const char* name : {"EVALSHA", "eval"}) {
-    const auto error = check_command(call_with(25'000, in_unhashed_bytes, name));
+    const kv::Command call = call_with(25'000, in_unhashed_bytes, name);
+    const auto error = check_command(look_up(call), call);
     EXPECT_TRUE(error.value_or("").starts_with("ERR too many keys and arguments")) << name;
   }
-  EXPECT_FALSE(check_script_arguments(call_with(25'000, in_unhashed_bytes, "DEL")));
+  const kv::Command other = call_with(25'000, in_unhashed_bytes, "DEL");
+  EXPECT_FALSE(check_command(look_up(other), other));
 }
 
 TEST(CollidingArguments, SeveralChainsAddUp) {

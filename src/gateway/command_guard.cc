@@ -1,9 +1,8 @@
 #include "gateway/command_guard.h"
 
-#include "gateway/local_commands.h"
-#include "gateway/login_commands.h"
-#include "gateway/subscriber.h"
+#include "gateway/logins.h"
 #include "service/kv/command_table.h"
+#include "service/messages/topic_limits.h"
 
 namespace steward::gateway {
 namespace {
@@ -13,13 +12,18 @@ constexpr Duration kTimeToConnect = 1s;
 // It waits longer before it refuses a password, because the rules may have that one.
 constexpr Duration kTimeBeforeRefusal = 5s;
 
-bool is_for_admins(const kv::CommandSpec& spec) { return kv::has_word(spec.categories, "admin"); }
+bool is_for_admins(const kv::CommandSpec& spec) { return spec.flags.has(kv::Flag::kAdmin); }
+
+std::optional<Credentials> credentials_in(const ParsedCommand& parsed) {
+  const auto* login = parsed.row.as<LoginCommand>();
+  return login == nullptr ? std::nullopt : login->credentials(parsed.command);
+}
 
 }  // namespace
 
-bool CommandGuard::must_wait(const kv::CommandSpec& spec, const kv::Command& command) {
-  const auto given = credentials_in(spec.name, command);
-  if (!given) return is_for_admins(spec) && awaits_rules();
+bool CommandGuard::must_wait(const ParsedCommand& parsed) {
+  const auto given = credentials_in(parsed);
+  if (!given) return is_for_admins(*parsed.row.spec) && awaits_rules();
   if (!shared_.permissions.is_known && given->user == kv::kDefaultUser &&
       shared_.passwords() != nullptr) {
     const bool is_in_file = is_in_password_file(shared_, *given);
@@ -38,18 +42,15 @@ bool CommandGuard::awaits_rules() {
   return Clock::now() < *end_of_wait_;
 }
 
-std::optional<std::string> CommandGuard::check(const kv::CommandSpec& spec,
-                                               const kv::Command& command) {
-  if (auto error = check_rules(spec, command)) return error;
-  return check_mode(spec, command);
+std::optional<std::string> CommandGuard::check(const ParsedCommand& parsed) {
+  if (auto error = check_rules(parsed)) return error;
+  return check_mode(parsed);
 }
 
 std::optional<std::string> CommandGuard::check_queued() {
   if (shared_.permissions.table.empty()) return std::nullopt;
   for (const ParsedCommand& one : session_.queued) {
-    const kv::CommandSpec* spec = kv::find_command(one.command.args(0));
-    if (spec == nullptr) spec = &find_local(one.command)->spec;
-    if (auto error = check(*spec, one.command)) return error;
+    if (auto error = check(one)) return error;
   }
   return std::nullopt;
 }
@@ -57,18 +58,19 @@ std::optional<std::string> CommandGuard::check_queued() {
 bool CommandGuard::may_count_keys() const {
   kv::Command command;
   command.add_args("dbsize");
-  return !shared_.permissions.permit(session_.login).check(*kv::find_command("dbsize"), command);
+  return !shared_.permissions.permit(session_.login).check(kv::check(command));
 }
 
-std::optional<std::string> CommandGuard::check_rules(const kv::CommandSpec& spec,
-                                                     const kv::Command& command) {
+std::optional<std::string> CommandGuard::check_rules(const ParsedCommand& parsed) {
+  const kv::CommandSpec& spec = *parsed.row.spec;
+  const kv::Command& command = parsed.command;
   if (!shared_.permissions.is_known && is_for_admins(spec)) return std::string(kRulesUnknown);
   const kv::Permit permit = shared_.permissions.permit(session_.login);
   if (permit.is_unlimited() || needs_no_login(spec)) return std::nullopt;
-  auto refusal = permit.check(spec, command);
-  if (const auto verb = SubscriptionVerb::of(spec.name); verb && verb->joins) {
+  auto refusal = permit.check({spec, command});
+  if (const auto* verb = parsed.row.as<SubscriptionVerb>(); verb != nullptr && verb->joins) {
     for (int i = 1; i < command.args_size() && !refusal; ++i) {
-      refusal = permit.check(verb->topic(command.args(i), session_.login));
+      refusal = kv::check_permission(permit, verb->topic(command.args(i), session_.login));
     }
   }
   if (!refusal) return std::nullopt;
@@ -76,19 +78,17 @@ std::optional<std::string> CommandGuard::check_rules(const kv::CommandSpec& spec
   return kv::error_of(*refusal);
 }
 
-std::optional<std::string> CommandGuard::check_mode(const kv::CommandSpec& spec,
-                                                    const kv::Command& command) const {
-  if (SubscriptionVerb::of(spec.name)) {
-    if (!session_.in_transaction) return std::nullopt;
+std::optional<std::string> CommandGuard::check_mode(const ParsedCommand& parsed) const {
+  if (parsed.row.as<SubscriptionVerb>() != nullptr && session_.in_transaction) {
     return "ERR subscriptions cannot change inside MULTI: send this command before or after it";
   }
-  if (session_.only_listens() && !kv::has_word("ping quit reset", spec.name)) {
-    return "ERR Can't execute '" + std::string(spec.name) +
+  if (session_.only_listens() && !parsed.row.has(Trait::kServesSubscribers)) {
+    return "ERR Can't execute '" + std::string(parsed.row.spec->name) +
            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
            "context";
   }
   if (session_.in_transaction && !shared_.permissions.table.users().empty() &&
-      credentials_in(spec.name, command)) {
+      credentials_in(parsed)) {
     return "ERR a transaction has one user: log in before MULTI";
   }
   return std::nullopt;

@@ -11,7 +11,7 @@
 namespace steward::gateway {
 
 inline bool needs_no_login(const kv::CommandSpec& spec) {
-  return kv::has_word(spec.flags, "no_auth");
+  return spec.flags.has(kv::Flag::kNoAuth);
 }
 
 class CommandGuard {
@@ -20,19 +20,18 @@ class CommandGuard {
 
   // Whether a local command has to wait for the rules or for the check of a password. Ask again
   // when the session is woken, and every second.
-  bool must_wait(const kv::CommandSpec& spec, const kv::Command& command);
+  bool must_wait(const ParsedCommand& parsed);
 
   // These return the error, and log it if a rule is its cause.
-  std::optional<std::string> check(const kv::CommandSpec& spec, const kv::Command& command);
+  std::optional<std::string> check(const ParsedCommand& parsed);
   std::optional<std::string> check_queued();
 
   bool may_count_keys() const;
 
  private:
   bool awaits_rules();
-  std::optional<std::string> check_rules(const kv::CommandSpec& spec, const kv::Command& command);
-  std::optional<std::string> check_mode(const kv::CommandSpec& spec,
-                                        const kv::Command& command) const;
+  std::optional<std::string> check_rules(const ParsedCommand& parsed);
+  std::optional<std::string> check_mode(const ParsedCommand& parsed) const;
 
   Shared& shared_;
   Session& session_;

@@ -11,8 +11,8 @@
 #include "gateway/round_limits.h"
 #include "gateway/selection.h"
 #include "service/kv/command_table.h"
-#include "service/kv/kv_store.h"
 #include "service/kv/reply.h"
+#include "service/kv/request_limits.h"
 
 namespace steward::gateway {
 namespace {
@@ -27,19 +27,14 @@ constexpr std::string_view kRepliesTooLarge = "its replies exceed 8 MiB, send a 
 constexpr std::size_t kReplyBytesPerWork = 32;
 constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
 
-bool needs_update(const kv::CommandSpec& spec) { return spec.write != nullptr; }
-
 // What Redis takes for HTTP, too.
-bool is_http(std::string_view name) { return name == "post" || name == "host:"; }
+bool is_http(BytesView word) {
+  return kv::has_word("post host:", kv::lower_case(word.substr(0, 64)));
+}
 
 std::string error_of_discarded(const std::string& cause) {
   const bool is_refusal = cause.starts_with("NOPERM ") || cause.starts_with("NOAUTH ");
   return is_refusal ? cause : std::string(kDiscarded) + cause;
-}
-
-bool writes(const kv::Request& request) {
-  return std::any_of(request.commands().begin(), request.commands().end(),
-                     [](const auto& one) { return needs_update(*kv::find_command(one.args(0))); });
 }
 
 }  // namespace
@@ -148,7 +143,7 @@ void Connection::resume_pop() {
     round_closed_ = true;
     return reply(*value);
   }
-  if (auto command = pop_.next_attempt()) run(*std::move(command));
+  if (auto command = pop_.next_attempt()) run_own(*std::move(command));
 }
 
 // Puts the round together. False: the turn was over first.
@@ -176,7 +171,7 @@ Connection::Request Connection::make_request(std::size_t values) {
       (out.update && is_tracked_ && reader_.size() + round_arguments_ >= limits::kMaxDependencies);
   for (asked_ = 0; asked_ < request_.commands_size(); ++asked_) {
     Load more = out.load;
-    more.add(request_.commands(asked_));
+    more.add({slots_.spec_of(asked_), request_.commands(asked_)});
     if (out.load.values >= values && more.values > out.load.values && !whole) break;
     out.load = more;
   }
@@ -214,7 +209,7 @@ Connection::Request Connection::ask_next_piece() {
   scan.set_reserved_bytes(limits::kMaxResultBytes);
   timing_.stamp(scan, 1, shared_.clock, wall_clock());
   Request out{false, scan.SerializeAsString(), {}};
-  out.load.add(scan.commands(0));
+  out.load.add(kv::check(scan.commands(0)));
   wrap(out);
   return out;
 }
@@ -231,124 +226,105 @@ void Connection::wrap(Request& out) {
 bool Connection::fits_round(const ParsedCommand& next) const {
   if (round_closed_ || is_held_) return false;
   if (slots_.empty()) return true;
-  if (session_.in_transaction || tracks() || !session_.watched.empty()) {
-    const std::string name = kv::lower_case(next.command.args(0).substr(0, 64));
-    if (session_.in_transaction && name == "exec") return false;
-    if (!session_.watched.empty() && ends_watching(name)) return false;
-    if (tracks() && (may_change_view(name) || name == "getany")) return false;
-  }
+  const CommandRow row = next.row;
+  if (session_.in_transaction && row.is(Control::kExec)) return false;
+  if (!session_.watched.empty() && row.has(Trait::kEndsWatching)) return false;
+  if (tracks() && (row.has(Trait::kChangesView) || row.is_on(kv::Target::kAlternativeKeys)))
+    return false;
   return request_.commands_size() < kv::kMaxRequestCommands &&
          round_cost_ + next.cost <= kMaxRequestCost &&
          slots_.ready_bytes() < (session_.authenticated ? kMaxReadyBytes : kMaxStrangerReadyBytes);
 }
 
 void Connection::take(ParsedCommand parsed) {
-  const std::string name = kv::lower_case(parsed.command.args(0).substr(0, 64));
-  if (is_http(name)) {
+  const CommandRow row = parsed.row;
+  if (row.spec == nullptr && is_http(parsed.command.args(0))) {
     note_foreign(kHttp);
     return stop_input();
   }
-  auto problem = check_command(parsed.command);
+  auto problem = check_command(row, parsed.command);
   if (!problem && !parsed.refusal.empty()) problem = std::string(parsed.refusal);
-  const kv::CommandSpec* spec = problem ? nullptr : kv::find_command(name);
-  const bool is_local = !problem && spec == nullptr;
-  if (is_local) spec = &find_local(parsed.command)->spec;
-  if (!problem && !session_.authenticated && !needs_no_login(*spec)) {
+  if (!problem && !session_.authenticated && !needs_no_login(*row.spec)) {
     problem = "NOAUTH Authentication required.";
   }
-  if (must_wait(problem ? nullptr : spec, is_local, parsed.command)) {
-    return backlog_.put_back(std::move(parsed));
-  }
+  is_held_ = problem && subscriber_.owes_replies();
+  if (problem ? is_held_ : must_wait(parsed)) return backlog_.put_back(std::move(parsed));
   ++shared_.commands_processed;
-  if (problem) return reject(name, parsed.command, *problem);
-  session_.last_command = spec->name;
-  if (is_local || session_.in_transaction || session_.only_listens()) {
-    problem = guard_.check(*spec, parsed.command);
-    if (const auto verb = SubscriptionVerb::of(spec->name); verb && !session_.in_transaction) {
-      return subscriber_.take(*verb, parsed.command, std::move(problem));
-    }
+  if (problem) return reject(parsed, *problem);
+  session_.last_command = row.spec->name;
+  if (row.local != nullptr || session_.in_transaction || session_.only_listens()) {
+    problem = guard_.check(parsed);
   }
-  problem ? reject(name, parsed.command, *problem) : dispatch(name, std::move(parsed));
+  if (const auto* verb = row.as<SubscriptionVerb>(); verb != nullptr && !session_.in_transaction) {
+    return subscriber_.take(*verb, parsed.command, std::move(problem));
+  }
+  problem ? reject(parsed, *problem) : dispatch(std::move(parsed));
 }
 
-// `spec` is null unless the command is valid. Commands on subscriptions are answered outside the
-// rounds, so the two kinds wait for each other.
-bool Connection::must_wait(const kv::CommandSpec* spec, bool is_local, const kv::Command& command) {
-  const kv::CommandSpec* local = is_local ? spec : nullptr;
-  round_closed_ = spec != nullptr && needs_answer_first(*spec, request_, author_.has_write());
+// Commands on subscriptions are answered outside the rounds, so the two kinds wait for each other.
+bool Connection::must_wait(const ParsedCommand& parsed) {
+  round_closed_ = needs_answer_first(parsed.row, request_, author_.has_write());
   if (round_closed_) return true;
-  const auto verb = local == nullptr ? std::nullopt : SubscriptionVerb::of(local->name);
-  if (!verb || session_.in_transaction) {
+  const auto* verb = parsed.row.as<SubscriptionVerb>();
+  if (verb == nullptr || session_.in_transaction) {
     is_held_ =
-        subscriber_.owes_replies() || (local != nullptr && guard_.must_wait(*local, command));
+        subscriber_.owes_replies() || (parsed.row.local != nullptr && guard_.must_wait(parsed));
     return is_held_;
   }
   round_closed_ = !slots_.empty();
-  is_held_ = !subscriber_.can_take(*verb, command);
+  is_held_ = !subscriber_.can_take(*verb, parsed.command);
   return round_closed_ || is_held_;
 }
 
-void Connection::dispatch(std::string_view name, ParsedCommand parsed) {
+void Connection::dispatch(ParsedCommand parsed) {
+  const CommandRow row = parsed.row;
   // This holds without a graph too, because one may start before the round is executed.
-  round_closed_ |= !request_.commands().empty() && may_change_user(name, parsed.command);
-  if (take_control(name)) return;
-  if (session_.in_transaction) {
-    if (tracks() && may_change_view(name)) {
-      return reject(name, parsed.command, "ERR SELECT inside MULTI is not allowed here");
-    }
-    return queue(std::move(parsed));
+  round_closed_ |= !request_.commands().empty() && row.has(Trait::kChangesUser);
+  if (const auto* control = row.as<Control>()) return run_control(*control);
+  if (!session_.in_transaction) return run(std::move(parsed));
+  if (row.watches()) return reply_error("ERR WATCH inside MULTI is not allowed");
+  if (tracks() && row.has(Trait::kChangesView)) {
+    return reject(parsed, "ERR SELECT inside MULTI is not allowed here");
   }
-  run(std::move(parsed.command));
+  queue(std::move(parsed));
 }
 
 // Before it runs. An EXEC takes its transaction with it.
-void Connection::reject(std::string_view name, const kv::Command& command,
-                        std::string_view problem) {
-  if (name == "select") note_refused_select(shared_, session_, command);
+void Connection::reject(const ParsedCommand& parsed, std::string_view problem) {
+  if (parsed.row.has(Trait::kNamesDatabase)) note_refused_select(shared_, session_, parsed.command);
   session_.transaction_failed |= session_.in_transaction;
-  if (name == "watch" && problem.find(" exceeds ") != BytesView::npos) session_.watched.fail();
-  if (name != "exec") return reply_error(problem);
+  if (parsed.row.watches() && problem.find(" exceeds ") != BytesView::npos) session_.watched.fail();
+  if (!parsed.row.is(Control::kExec)) return reply_error(problem);
   end_transaction();
   if (problem.starts_with("ERR ")) problem.remove_prefix(4);
   reply_error(std::string(kDiscarded) + std::string(problem));
 }
 
-// The commands that a transaction does not queue. False: it is none of them.
-bool Connection::take_control(std::string_view name) {
-  if (name == "multi") {
-    if (session_.in_transaction) {
-      reply_error("ERR MULTI calls can not be nested");
-    } else {
+void Connection::run_control(Control control) {
+  switch (control) {
+    case Control::kMulti:
+      if (session_.in_transaction) return reply_error("ERR MULTI calls can not be nested");
       session_.in_transaction = true;
-      reply_simple("OK");
-    }
-  } else if (name == "watch" && session_.in_transaction) {
-    reply_error("ERR WATCH inside MULTI is not allowed");
-  } else if (name == "exec") {
-    exec();
-  } else if (name == "discard") {
-    if (!session_.in_transaction) {
-      reply_error("ERR DISCARD without MULTI");
-    } else {
+      return reply_simple("OK");
+    case Control::kExec:
+      return exec();
+    case Control::kDiscard:
+      if (!session_.in_transaction) return reply_error("ERR DISCARD without MULTI");
       end_transaction();
+      return reply_simple("OK");
+    case Control::kReset:
+      end_transaction();
+      log_out(shared_, session_);
+      session_.protocol = Protocol::kResp2;
+      session_.name.clear();
+      session_.select(audit::VIEW_LIVE);
+      reader_.reset();
+      subscriber_.reset();
+      return reply_simple("RESET");
+    case Control::kQuit:
       reply_simple("OK");
-    }
-  } else if (name == "reset") {
-    end_transaction();
-    log_out(shared_, session_);
-    session_.protocol = Protocol::kResp2;
-    session_.name.clear();
-    session_.select(audit::VIEW_LIVE);
-    reader_.reset();
-    subscriber_.reset();
-    reply_simple("RESET");
-  } else if (name == "quit") {
-    reply_simple("OK");
-    stop_input();
-  } else {
-    return false;
+      return stop_input();
   }
-  return true;
 }
 
 void Connection::end_transaction() {
@@ -390,12 +366,12 @@ void Connection::run_queued() {
   to_run_.pop_back();
   to_run_cost_ -= parsed.cost;
   if (to_run_.empty()) to_run_.shrink_to_fit();
-  if (slots_.ready_bytes() > limits::kMaxResultBytes && find_local(parsed.command) != nullptr) {
+  if (slots_.ready_bytes() > limits::kMaxResultBytes && parsed.row.local != nullptr) {
     to_run_ = std::vector<ParsedCommand>();
     to_run_cost_ = 0;
     return fill_all(std::string(kDiscarded) + std::string(kRepliesTooLarge));
   }
-  run(std::move(parsed.command));
+  run(std::move(parsed));
 }
 
 void Connection::queue(ParsedCommand parsed) {
@@ -410,47 +386,63 @@ void Connection::queue(ParsedCommand parsed) {
   reply_simple("QUEUED");
 }
 
-void Connection::run(kv::Command command) {
-  if (const kv::CommandSpec* spec = kv::find_command(command.args(0))) {
-    const bool live = session_.view == audit::VIEW_LIVE;
-    const bool watches = spec->name == "watch";
-    auto error = check_selection(session_, *spec);
-    if (watches && !error && !session_.watched.expect(command)) error = kv::kTooManyWatched;
-    if (watches && error) session_.watched.fail();
-    if (error) return reply_error(*error);
-    // Servers name the writers of its keys as alternatives only if it travels alone.
-    round_closed_ |= tracks() && spec->name == "getany";
-    if (spec->blocks && !request_.atomic()) return run_pop(*spec, std::move(command));
-    Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
-    slot.ordered = needs_update(*spec) || (live && shared_.linearizable_reads);
-    return ask_service(std::move(command), std::move(slot), needs_update(*spec));
-  }
-  run_local(command);
+void Connection::run(ParsedCommand parsed) {
+  const CommandRow row = parsed.row;
+  if (row.local == nullptr) return run_on_store(*row.spec, std::move(parsed.command));
+  if (const auto* inquiry = row.as<Inquiry>()) return run_inquiry(*inquiry, parsed.command);
+  const auto* login = row.as<LoginCommand>();
+  const LocalHandler handler = login ? login->handler : std::get<LocalHandler>(row.local->action);
+  kv::Value value;
+  handler(shared_, session_, parsed.command, value);
+  reply(value);
+}
+
+// The gateway has made this command, or repeats it.
+void Connection::run_own(kv::Command command) {
+  const kv::CommandSpec& spec = kv::check(command).spec();
+  run_on_store(spec, std::move(command));
+}
+
+void Connection::run_on_store(const kv::CommandSpec& spec, kv::Command command) {
+  const bool live = session_.view == audit::VIEW_LIVE;
+  const bool watches = spec.is_on(kv::Target::kVersionsOfKeys);
+  auto error = check_selection(session_, spec);
+  if (watches && !error && !session_.watched.expect(command)) error = kv::kTooManyWatched;
+  if (watches && error) session_.watched.fail();
+  if (error) return reply_error(*error);
+  // Servers name the writers of its keys as alternatives only if it travels alone.
+  round_closed_ |= tracks() && spec.is_on(kv::Target::kAlternativeKeys);
+  if (spec.blocks() && !request_.atomic()) return run_pop(spec, std::move(command));
+  Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
+  slot.ordered = spec.writes() || (live && shared_.linearizable_reads);
+  ask_service(spec, std::move(command), std::move(slot));
 }
 
 void Connection::run_pop(const kv::CommandSpec& spec, kv::Command command) {
   round_closed_ = true;
   command = pop_.begin_step(spec, std::move(command), request_.commands().empty());
   const bool pops = !pop_.is_reading();
-  ask_service(std::move(command), {Slot::Kind::kService, pops || pop_.needs_latest_state()}, pops);
+  const kv::CommandSpec& step = pops ? spec : kv::check(command).spec();
+  ask_service(step, std::move(command), {Slot::Kind::kService, pops || pop_.needs_latest_state()});
 }
 
-void Connection::run_local(const kv::Command& command) {
-  const LocalCommand& local = *find_local(command);
-  const std::string_view name = local.spec.name;
-  if (name == "info") return run_info(command);
-  if (name == "acl|log") return slots_.add_ready(shared_.acl_log.run(command, session_.protocol));
-  if (name == "config|set") {
-    if (auto passed_on = as_service_command(command)) return run(*std::move(passed_on));
-  }
+void Connection::run_inquiry(Inquiry inquiry, const kv::Command& command) {
   kv::Value value;
-  local.handler(shared_, session_, command, value);
-  const auto has = [&value](std::string_view setting) {
-    return setting_in(value, setting) != nullptr;
-  };
-  if (name != "config|get" || (!has(kMemoryParameter) && !has(kEventsParameter)))
-    return reply(value);
-  ask_memory({.kind = Slot::Kind::kConfig, .text = value.SerializeAsString()});
+  switch (inquiry) {
+    case Inquiry::kInfo:
+      return run_info(command);
+    case Inquiry::kAclLog:
+      return slots_.add_ready(shared_.acl_log.run(command, session_.protocol));
+    case Inquiry::kConfigSet:
+      if (auto passed_on = as_service_command(command)) return run_own(*std::move(passed_on));
+      run_config_set(shared_, session_, command, value);
+      return reply(value);
+    case Inquiry::kConfigGet:
+      run_config_get(shared_, session_, command, value);
+      if (!setting_in(value, kMemoryParameter) && !setting_in(value, kEventsParameter))
+        return reply(value);
+      return ask_memory({.kind = Slot::Kind::kConfig, .text = value.SerializeAsString()});
+  }
 }
 
 void Connection::run_info(const kv::Command& command) {
@@ -479,19 +471,19 @@ void Connection::ask_nothing(Slot slot) {
   kv::Command command;
   command.add_args(slot.keyspace ? "dbsize" : "exists");
   if (!slot.keyspace) command.add_args("");
-  ask_service(std::move(command), std::move(slot), false);
+  ask_service(kv::check(command).spec(), command, std::move(slot));
 }
 
-void Connection::ask_service(kv::Command command, Slot slot, bool is_write) {
+void Connection::ask_service(const kv::CommandSpec& spec, kv::Command command, Slot slot) {
   for (const Bytes& argument : command.args()) round_cost_ += argument.size() + 8;
   round_arguments_ += static_cast<std::size_t>(command.args_size());
   slot.protocol = session_.protocol;
   if (request_.commands().empty() && session_.login.ByteSizeLong() > 0) {
     request_.set_login(session_.login.SerializeAsString());
   }
-  author_.note(author_of(shared_, session_), is_write);
+  author_.note(author_of(shared_, session_), spec.writes());
   *request_.add_commands() = std::move(command);
-  slots_.add(std::move(slot));
+  slots_.add(std::move(slot), spec);
 }
 
 void Connection::reply(const kv::Value& value) {
@@ -503,7 +495,7 @@ void Connection::reply(const kv::Value& value) {
 void Connection::complete(const Result<Bytes>& result) {
   if (!waiting_) return;
   waiting_ = false;
-  if (!result.ok()) return fill_all(error_text(result.error(), writes(request_)));
+  if (!result.ok()) return fill_all(error_text(result.error(), slots_.writes()));
   if (!is_tracked_) return fill(*result);
   const bool goes_on = author_.has_write() && values_in(*result) < request_.commands().size();
   const Result<Bytes> inner = reader_.result(*result, goes_on, author_.other_names());

@@ -48,27 +48,35 @@ kv::Values& add_key_spec(std::string_view access, int position, const char* meth
   return *add_entry(find, "spec").mutable_map();
 }
 
+template <class Enum>
+void add_names(kv::EnumSet<Enum> set, std::span<const std::string_view> names, const char* prefix,
+               kv::Values& out) {
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (set.has(static_cast<Enum>(i))) out.add_values()->set_simple(prefix + Bytes(names[i]));
+  }
+}
+
 void describe_keys(const kv::CommandSpec& spec, kv::Values& specs) {
+  if (!spec.has_keys()) return;
   const auto add_range = [&](std::string_view access, int first, int last) {
     kv::Values& range = add_key_spec(access, first, "range", specs);
     add_entry(range, "lastkey").set_integer(last < 0 ? last : last - first);
-    add_entry(range, "keystep").set_integer(spec.key_step);
+    add_entry(range, "keystep").set_integer(spec.keys.step);
     add_entry(range, "limit").set_integer(0);
   };
-  std::string_view access = spec.key_access;
-  int first = spec.first_key;
-  if (spec.stores() || spec.moves()) {
-    add_range(access, 1, 1);
-    access = spec.stores() ? "RO access" : "RW insert";
+  const std::string_view access = spec.keys.of_others.shown;
+  int first = spec.keys.first;
+  if (spec.keys.of_first.shown != access) {
+    add_range(spec.keys.of_first.shown, 1, 1);
     first = 2;
   }
-  if (spec.key_count_at != 0) {
-    kv::Values& counted = add_key_spec(access, spec.key_count_at, "keynum", specs);
+  if (spec.keys.count_at != 0) {
+    kv::Values& counted = add_key_spec(access, spec.keys.count_at, "keynum", specs);
     add_entry(counted, "keynumidx").set_integer(0);
     add_entry(counted, "firstkey").set_integer(1);
     add_entry(counted, "keystep").set_integer(1);
-  } else if (first != 0) {
-    add_range(access, first, spec.last_key);
+  } else {
+    add_range(access, first, spec.keys.last);
   }
 }
 
@@ -77,14 +85,11 @@ void describe_spec(const kv::CommandSpec& spec, kv::Value& reply) {
   kv::Values& parts = *reply.mutable_array();
   parts.add_values()->set_bulk(std::string(spec.name));
   parts.add_values()->set_integer(spec.arity);
-  kv::Values& flags = *parts.add_values()->mutable_set();
-  for_each_word(spec.flags, [&](std::string word) { flags.add_values()->set_simple(word); });
-  parts.add_values()->set_integer(spec.first_key);
-  parts.add_values()->set_integer(spec.last_key);
-  parts.add_values()->set_integer(spec.key_step);
-  kv::Values& categories = *parts.add_values()->mutable_set();
-  for_each_word(spec.categories,
-                [&](std::string word) { categories.add_values()->set_simple("@" + word); });
+  add_names(spec.flags, kv::kFlagNames, "", *parts.add_values()->mutable_set());
+  parts.add_values()->set_integer(spec.keys.first);
+  parts.add_values()->set_integer(spec.keys.last);
+  parts.add_values()->set_integer(spec.keys.step);
+  add_names(spec.categories, kv::kCategories, "@", *parts.add_values()->mutable_set());
   parts.add_values()->mutable_set();
   describe_keys(spec, *parts.add_values()->mutable_set());
   kv::Values& subcommands = *parts.add_values()->mutable_set();
@@ -96,10 +101,10 @@ void describe_spec(const kv::CommandSpec& spec, kv::Value& reply) {
 
 void document_spec(const kv::CommandSpec& spec, kv::Values& map) {
   kv::Values& entry = *add_entry(map, spec.name).mutable_map();
-  add_entry(entry, "summary").set_bulk(std::string(spec.summary));
-  add_entry(entry, "since").set_bulk(std::string(spec.since));
+  add_entry(entry, "summary").set_bulk(std::string(spec.help.summary));
+  add_entry(entry, "since").set_bulk(std::string(spec.help.since));
   add_entry(entry, "group").set_bulk(std::string(spec.group));
-  add_entry(entry, "complexity").set_bulk(std::string(spec.complexity));
+  add_entry(entry, "complexity").set_bulk(std::string(spec.help.complexity));
   const std::string prefix = std::string(spec.name) + "|";
   kv::Values* subcommands = nullptr;
   for (const LocalCommand& row : local_commands()) {
@@ -179,11 +184,14 @@ void run_command_getkeys(Shared& /*shared*/, Session& /*session*/, const kv::Com
   if (!spec->accepts(inner.args_size())) {
     return kv::set_error(reply, "ERR Invalid number of arguments specified for command");
   }
-  if (spec->key_count_at != 0 && kv::declared_keys(inner, spec->key_count_at) == 0) {
+  const int count_at = spec->keys.count_at;
+  if (count_at != 0 && !spec->runs_script() && kv::declared_keys(inner, count_at) == 0) {
     return kv::set_error(reply, "ERR Invalid arguments specified for command");
   }
   kv::Values& keys = *reply.mutable_array();
-  kv::for_each_key(*spec, inner, [&](const Bytes& key) { keys.add_values()->set_bulk(key); });
+  kv::CheckedCommand(*spec, inner).for_each_key([&](const Bytes& key, const kv::Use& /*use*/) {
+    keys.add_values()->set_bulk(key);
+  });
 }
 
 void run_command_info(Shared& shared, Session& session, const kv::Command& command,
@@ -228,7 +236,7 @@ void run_help(Shared& /*shared*/, Session& /*session*/, const kv::Command& comma
     if (!row.spec.name.starts_with(prefix)) continue;
     add(upper_case(row.spec.name.substr(prefix.size())) + (row.arguments.empty() ? "" : " ") +
         std::string(row.arguments));
-    add("    " + std::string(row.spec.summary) + ".");
+    add("    " + std::string(row.spec.help.summary) + ".");
   }
 }
 

@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include "service/kv/command_table.h"
-#include "service/kv/reply.h"
-
 namespace steward::gateway {
 namespace {
 
@@ -13,31 +10,26 @@ constexpr std::size_t kPartOfWalk = 2048;
 constexpr std::size_t kScript = 64;
 constexpr std::size_t kArgumentsPerCommand = 4;
 
-// The size of a collection is unknown here. The scheduler learns it from the size of the replies.
-std::size_t weight_on_collections(const kv::CommandSpec& spec, const kv::Command& command) {
-  std::size_t keys = 0;
-  kv::for_each_key(spec, command, [&keys](const Bytes&) { ++keys; });
-  const auto arguments = static_cast<std::size_t>(command.args_size());
-  return std::max({std::size_t{1}, keys, arguments / kArgumentsPerCommand});
+std::size_t weight_of(const kv::CheckedCommand& command) {
+  const kv::CommandSpec& spec = command.spec();
+  if (spec.work == kv::Work::kSearchOfAllKeys || spec.work == kv::Work::kFlush) return kWholeWalk;
+  if (spec.work == kv::Work::kSearchOfSomeKeys) return kPartOfWalk;
+  if (spec.runs_script()) return kScript;
+  const auto words = static_cast<std::size_t>(command.command().args_size());
+  // The size of a collection is unknown here. The scheduler learns it from the size of the replies.
+  if (spec.is_on_collections()) {
+    return std::max({std::size_t{1}, command.count_keys(), words / kArgumentsPerCommand});
+  }
+  return spec.keys.last < 0 ? (words - 1) / static_cast<std::size_t>(spec.keys.step) : 1;
 }
 
 }  // namespace
 
-void Load::add(const kv::Command& command) {
-  const kv::CommandSpec& spec = *kv::find_command(command.args(0));
-  if (spec.on_collections != nullptr) {
-    commands += weight_on_collections(spec, command);
-    if (spec.replies_at_length) ++values;
-    return;
-  }
-  const auto keys =
-      static_cast<std::size_t>(spec.last_key < 0 ? (command.args_size() - 1) / spec.key_step : 1);
-  if (spec.name == "keys" || spec.name.starts_with("flush")) {
-    commands += kWholeWalk;
-  } else {
-    commands += spec.name == "scan" ? kPartOfWalk : spec.runs_script() ? kScript : keys;
-  }
-  if (spec.searches || spec.runs_script() || kv::returns_values(spec, command)) values += keys;
+void Load::add(const kv::CheckedCommand& command) {
+  commands += weight_of(command);
+  const kv::ReplySize::Kind reply = command.form().reply.kind;
+  if (reply == kv::ReplySize::Kind::kValueOfEachKey) values += command.count_keys();
+  if (reply == kv::ReplySize::Kind::kUnbounded) ++values;
 }
 
 }  // namespace steward::gateway

@@ -3,13 +3,12 @@
 
 #include <cstddef>
 
-#include "service/kv/kv.pb.h"
+#include "service/kv/checked_command.h"
 
 namespace steward::gateway {
 
 struct Load {
-  // A command of the service, with the right number of arguments.
-  void add(const kv::Command& command);
+  void add(const kv::CheckedCommand& command);
 
   std::size_t bytes = 0;     // of the payload
   std::size_t commands = 0;  // once for each key; one that walks the store counts as thousands

@@ -4,12 +4,12 @@
 
 #include "gateway/acl_commands.h"
 #include "gateway/colliding_arguments.h"
-#include "gateway/config_commands.h"
 #include "gateway/describe.h"
 #include "gateway/login_commands.h"
 #include "gateway/selection.h"
 #include "service/kv/command_table.h"
 #include "service/kv/reply.h"
+#include "service/kv/rows.h"
 #include "service/kv/unsupported.h"
 
 namespace steward::gateway {
@@ -82,129 +82,129 @@ void run_client_no_evict(Shared& /*shared*/, Session& /*session*/, const kv::Com
   kv::set_ok(reply);
 }
 
-constexpr std::string_view kConnectionFlags = "noscript loading stale";
-constexpr std::string_view kControlFlags = "noscript loading stale fast allow_busy";
-constexpr std::string_view kSlowConnection = "slow connection";
-constexpr std::string_view kAdminFlags = "admin noscript loading stale";
-constexpr std::string_view kSlowAdmin = "admin slow dangerous";
-constexpr std::string_view kSubscriberFlags = "pubsub noscript loading stale";
+namespace rows {
+
+using namespace kv::row;
+
+constexpr kv::Flags kConnectionFlags{kNoScript, kLoading, kStale};
+constexpr kv::Flags kControlFlags{kNoScript, kLoading, kStale, kFast, kAllowBusy};
+constexpr kv::Flags kAdminFlags{kAdmin, kNoScript, kLoading, kStale};
+constexpr kv::Flags kLoginFlags{kNoScript, kLoading, kStale, kFast, kNoAuth, kAllowBusy};
+constexpr kv::Flags kHelpFlags{kLoading, kStale};
+constexpr kv::Subject kOnCommands = kOnServer + kv::Category::kConnection;
 constexpr std::string_view kOnlyOperators = "Is refused, because operators use `steward acl`";
 
-constexpr LocalCommand local(std::string_view name, int arity, std::string_view flags,
-                             std::string_view categories, std::string_view group,
-                             std::string_view since, std::string_view summary, LocalHandler handler,
-                             std::string_view arguments = {}) {
-  return {{.name = name,
-           .arity = arity,
-           .flags = flags,
-           .categories = categories,
-           .group = group,
-           .since = since,
-           .summary = summary,
-           .complexity = "O(1)"},
-          handler,
-          arguments};
+constexpr LocalCommand local(std::string_view name, int arity, Action action, kv::Subject subject,
+                             kv::Flags flags, kv::EnumSet<Trait> traits, std::string_view since,
+                             std::string_view summary, std::string_view arguments = {}) {
+  const kv::CommandSpec spec(name, arity, kv::AnsweredByGateway(), kInEveryVersion, subject, flags,
+                             on(kv::Target::kNoData), kShortReply, kv::Work::kPlain, kNoEvent,
+                             {since, "O(1)", summary});
+  return {spec, action, traits, arguments};
+}
+
+constexpr LocalCommand subscription(SubscriptionVerb verb, std::string_view summary) {
+  return local(verb.name, verb.joins ? -2 : -1, verb, kOnMessages,
+               {kPubSub, kNoScript, kLoading, kStale}, {Trait::kServesSubscribers}, "2.0.0",
+               summary);
 }
 
 constexpr LocalCommand kLocalCommands[] = {
-    local("acl", -2, "", "slow", "server", "6.0.0", "A container for commands on access rules",
-          nullptr),
-    local("acl|cat", -2, kConnectionFlags, "slow", "server", "6.0.0",
-          "Lists the categories, or the commands of one", run_acl_cat, "[<category>]"),
-    local("acl|deluser", -3, kAdminFlags, kSlowAdmin, "server", "6.0.0", kOnlyOperators,
-          refuse_acl_change),
-    local("acl|getuser", 3, kAdminFlags, kSlowAdmin, "server", "6.0.0",
-          "Returns the rule of a user", run_acl_getuser, "<username>"),
-    local("acl|help", 2, "loading stale", "slow", "server", "6.0.0", "Prints this help", run_help),
-    local("acl|list", 2, kAdminFlags, kSlowAdmin, "server", "6.0.0",
-          "Lists the users with their rules", run_acl_list),
-    local("acl|load", 2, kAdminFlags, kSlowAdmin, "server", "6.0.0", kOnlyOperators,
-          refuse_acl_change),
-    local("acl|log", -2, kAdminFlags, kSlowAdmin, "server", "6.0.0",
-          "Lists or forgets the latest refusals at this gateway", nullptr, "[<count> | RESET]"),
-    local("acl|save", 2, kAdminFlags, kSlowAdmin, "server", "6.0.0", kOnlyOperators,
-          refuse_acl_change),
-    local("acl|setuser", -3, kAdminFlags, kSlowAdmin, "server", "6.0.0", kOnlyOperators,
-          refuse_acl_change),
-    local("acl|users", 2, kAdminFlags, kSlowAdmin, "server", "6.0.0",
-          "Lists the names of the users", run_acl_users),
-    local("acl|whoami", 2, kConnectionFlags, "slow", "server", "6.0.0",
-          "Returns the user of the connection", run_acl_whoami),
-    local("auth", -2, "noscript loading stale fast no_auth allow_busy", "fast connection",
-          "connection", "1.0.0", "Tells the connection's password", run_auth),
-    local("client", -2, "", "slow", "connection", "2.4.0",
-          "A container for commands on connections", nullptr),
-    local("client|getname", 2, kConnectionFlags, kSlowConnection, "connection", "2.6.9",
-          "Returns the name of the connection", run_client_getname),
-    local("client|help", 2, "loading stale", kSlowConnection, "connection", "5.0.0",
-          "Prints this help", run_help),
-    local("client|id", 2, kConnectionFlags, kSlowConnection, "connection", "5.0.0",
-          "Returns the number of the connection", run_client_id),
-    local("client|info", 2, kConnectionFlags, kSlowConnection, "connection", "6.2.0",
-          "Describes the connection", run_client_info),
-    local("client|list", -2, kAdminFlags, "admin slow dangerous connection", "connection", "2.4.0",
-          "Describes every connection of this gateway", run_client_list),
-    local("client|no-evict", 3, kAdminFlags, "admin slow dangerous connection", "connection",
-          "7.0.0", "Protects the connection from eviction, which never happens here",
-          run_client_no_evict, "(ON|OFF)"),
-    local("client|setinfo", 4, kConnectionFlags, kSlowConnection, "connection", "7.2.0",
-          "Notes the client library's name or version", run_client_setinfo,
-          "(LIB-NAME|LIB-VER) <value>"),
-    local("client|setname", 3, kConnectionFlags, kSlowConnection, "connection", "2.6.9",
-          "Names the connection", run_client_setname, "<name>"),
-    local("command", -1, "loading stale", kSlowConnection, "server", "2.8.13",
-          "Describes every command", run_command),
-    local("command|count", 2, "loading stale", kSlowConnection, "server", "2.8.13",
-          "Counts the commands", run_command_count),
-    local("command|docs", -2, "loading stale", kSlowConnection, "server", "7.0.0",
-          "Documents commands", run_command_docs, "[<command-name> ...]"),
-    local("command|getkeys", -3, "loading stale", kSlowConnection, "server", "2.8.13",
-          "Returns the keys in a command", run_command_getkeys, "<full-command>"),
-    local("command|help", 2, "loading stale", kSlowConnection, "server", "5.0.0",
-          "Prints this help", run_help),
-    local("command|info", -2, "loading stale", kSlowConnection, "server", "2.8.13",
-          "Describes some commands", run_command_info, "[<command-name> ...]"),
-    local("command|list", -2, "loading stale", kSlowConnection, "server", "7.0.0",
-          "Lists the names of the commands", run_command_list),
-    local("config", -2, "", "slow", "server", "2.0.0", "A container for commands on settings",
-          nullptr),
-    local("config|get", -3, kAdminFlags, kSlowAdmin, "server", "2.0.0",
-          "Returns settings of the gateway", run_config_get, "<pattern> [<pattern> ...]"),
-    local("config|help", 2, "loading stale", "slow", "server", "5.0.0", "Prints this help",
-          run_help),
-    local("config|set", -4, kAdminFlags, kSlowAdmin, "server", "2.0.0",
-          "Changes settings of the gateway", run_config_set, "<directive> <value>"),
-    local("discard", 1, kControlFlags, "fast transaction", "transactions", "2.0.0",
-          "Forgets a transaction", nullptr),
-    local("echo", 2, "loading stale fast", "fast connection", "connection", "1.0.0",
-          "Returns its argument", run_echo),
-    local("exec", 1, "noscript loading stale skip_slowlog", "slow transaction", "transactions",
-          "1.2.0", "Executes a transaction, as one update", nullptr),
-    local("hello", -1, "noscript loading stale fast no_auth allow_busy", "fast connection",
-          "connection", "6.0.0", "Chooses the version of the protocol", run_hello),
-    local("info", -1, "loading stale", "slow dangerous", "server", "1.0.0",
-          "Describes the gateway and the cluster behind it", nullptr),
-    local("multi", 1, kControlFlags, "fast transaction", "transactions", "1.2.0",
-          "Begins a transaction", nullptr),
-    local("ping", -1, "fast", "fast connection", "connection", "1.0.0",
-          "Returns PONG or its argument", run_ping),
-    local("psubscribe", -2, kSubscriberFlags, "pubsub slow", "pubsub", "2.0.0",
-          "Subscribes to the channels that match patterns", nullptr),
-    local("punsubscribe", -1, kSubscriberFlags, "pubsub slow", "pubsub", "2.0.0",
-          "Ends subscriptions to patterns", nullptr),
-    local("quit", -1, "noscript loading stale fast no_auth allow_busy", "fast connection",
-          "connection", "1.0.0", "Closes the connection", nullptr),
-    local("reset", 1, "noscript loading stale fast no_auth allow_busy", "fast connection",
-          "connection", "6.2.0", "Makes the connection as if it were new", nullptr),
-    local("select", 2, "loading stale fast", "fast connection", "connection", "1.0.0",
-          "Selects a database; there is only 0", run_select),
-    local("subscribe", -2, kSubscriberFlags, "pubsub slow", "pubsub", "2.0.0",
-          "Subscribes to channels", nullptr),
-    local("unsubscribe", -1, kSubscriberFlags, "pubsub slow", "pubsub", "2.0.0",
-          "Ends subscriptions to channels", nullptr),
-    local("unwatch", 1, kControlFlags, "fast transaction", "transactions", "2.2.0",
-          "Forgets the watched keys", run_unwatch),
+    local("acl", -2, OnlySubcommands(), kOnServer, {}, {}, "6.0.0",
+          "A container for commands on access rules"),
+    local("acl|cat", -2, run_acl_cat, kOnServer, kConnectionFlags, {}, "6.0.0",
+          "Lists the categories, or the commands of one", "[<category>]"),
+    local("acl|deluser", -3, refuse_acl_change, kOnServer, kAdminFlags, {}, "6.0.0",
+          kOnlyOperators),
+    local("acl|getuser", 3, run_acl_getuser, kOnServer, kAdminFlags, {}, "6.0.0",
+          "Returns the rule of a user", "<username>"),
+    local("acl|help", 2, run_help, kOnServer, kHelpFlags, {}, "6.0.0", "Prints this help"),
+    local("acl|list", 2, run_acl_list, kOnServer, kAdminFlags, {}, "6.0.0",
+          "Lists the users with their rules"),
+    local("acl|load", 2, refuse_acl_change, kOnServer, kAdminFlags, {}, "6.0.0", kOnlyOperators),
+    local("acl|log", -2, Inquiry::kAclLog, kOnServer, kAdminFlags, {}, "6.0.0",
+          "Lists or forgets the latest refusals at this gateway", "[<count> | RESET]"),
+    local("acl|save", 2, refuse_acl_change, kOnServer, kAdminFlags, {}, "6.0.0", kOnlyOperators),
+    local("acl|setuser", -3, refuse_acl_change, kOnServer, kAdminFlags, {}, "6.0.0",
+          kOnlyOperators),
+    local("acl|users", 2, run_acl_users, kOnServer, kAdminFlags, {}, "6.0.0",
+          "Lists the names of the users"),
+    local("acl|whoami", 2, run_acl_whoami, kOnServer, kConnectionFlags, {}, "6.0.0",
+          "Returns the user of the connection"),
+    local("auth", -2, LoginCommand{run_auth, credentials_of_auth}, kOnConnections, kLoginFlags,
+          {Trait::kChangesUser}, "1.0.0", "Tells the connection's password"),
+    local("client", -2, OnlySubcommands(), {"connection", {}}, {}, {}, "2.4.0",
+          "A container for commands on connections"),
+    local("client|getname", 2, run_client_getname, kOnConnections, kConnectionFlags, {}, "2.6.9",
+          "Returns the name of the connection"),
+    local("client|help", 2, run_help, kOnConnections, kHelpFlags, {}, "5.0.0", "Prints this help"),
+    local("client|id", 2, run_client_id, kOnConnections, kConnectionFlags, {}, "5.0.0",
+          "Returns the number of the connection"),
+    local("client|info", 2, run_client_info, kOnConnections, kConnectionFlags, {}, "6.2.0",
+          "Describes the connection"),
+    local("client|list", -2, run_client_list, kOnConnections, kAdminFlags, {}, "2.4.0",
+          "Describes every connection of this gateway"),
+    local("client|no-evict", 3, run_client_no_evict, kOnConnections, kAdminFlags, {}, "7.0.0",
+          "Protects the connection from eviction, which never happens here", "(ON|OFF)"),
+    local("client|setinfo", 4, run_client_setinfo, kOnConnections, kConnectionFlags, {}, "7.2.0",
+          "Notes the client library's name or version", "(LIB-NAME|LIB-VER) <value>"),
+    local("client|setname", 3, run_client_setname, kOnConnections, kConnectionFlags,
+          {Trait::kChangesUser}, "2.6.9", "Names the connection", "<name>"),
+    local("command", -1, run_command, kOnCommands, kHelpFlags, {}, "2.8.13",
+          "Describes every command"),
+    local("command|count", 2, run_command_count, kOnCommands, kHelpFlags, {}, "2.8.13",
+          "Counts the commands"),
+    local("command|docs", -2, run_command_docs, kOnCommands, kHelpFlags, {}, "7.0.0",
+          "Documents commands", "[<command-name> ...]"),
+    local("command|getkeys", -3, run_command_getkeys, kOnCommands, kHelpFlags, {}, "2.8.13",
+          "Returns the keys in a command", "<full-command>"),
+    local("command|help", 2, run_help, kOnCommands, kHelpFlags, {}, "5.0.0", "Prints this help"),
+    local("command|info", -2, run_command_info, kOnCommands, kHelpFlags, {}, "2.8.13",
+          "Describes some commands", "[<command-name> ...]"),
+    local("command|list", -2, run_command_list, kOnCommands, kHelpFlags, {}, "7.0.0",
+          "Lists the names of the commands"),
+    local("config", -2, OnlySubcommands(), kOnServer, {}, {}, "2.0.0",
+          "A container for commands on settings"),
+    local("config|get", -3, Inquiry::kConfigGet, kOnServer, kAdminFlags, {}, "2.0.0",
+          "Returns settings of the gateway", "<pattern> [<pattern> ...]"),
+    local("config|help", 2, run_help, kOnServer, kHelpFlags, {}, "5.0.0", "Prints this help"),
+    local("config|set", -4, Inquiry::kConfigSet, kOnServer, kAdminFlags, {}, "2.0.0",
+          "Changes settings of the gateway", "<directive> <value>"),
+    local("discard", 1, Control::kDiscard, kOnTransactions, kControlFlags, {Trait::kEndsWatching},
+          "2.0.0", "Forgets a transaction"),
+    local("echo", 2, run_echo, kOnConnections, {kLoading, kStale, kFast}, {}, "1.0.0",
+          "Returns its argument"),
+    local("exec", 1, Control::kExec, kOnTransactions, {kNoScript, kLoading, kStale, kSkipSlowLog},
+          {Trait::kEndsWatching}, "1.2.0", "Executes a transaction, as one update"),
+    local("hello", -1, LoginCommand{run_hello, credentials_of_hello}, kOnConnections, kLoginFlags,
+          {Trait::kChangesUser}, "6.0.0", "Chooses the version of the protocol"),
+    local("info", -1, Inquiry::kInfo, kOnServer + kv::Category::kDangerous, kHelpFlags, {}, "1.0.0",
+          "Describes the gateway and the cluster behind it"),
+    local("multi", 1, Control::kMulti, kOnTransactions, kControlFlags, {}, "1.2.0",
+          "Begins a transaction"),
+    local("ping", -1, run_ping, kOnConnections, {kFast}, {Trait::kServesSubscribers}, "1.0.0",
+          "Returns PONG or its argument"),
+    subscription({.name = "psubscribe", .joins = true, .of_patterns = true},
+                 "Subscribes to the channels that match patterns"),
+    subscription({.name = "punsubscribe", .of_patterns = true}, "Ends subscriptions to patterns"),
+    local("quit", -1, Control::kQuit, kOnConnections, kLoginFlags, {Trait::kServesSubscribers},
+          "1.0.0", "Closes the connection"),
+    local(
+        "reset", 1, Control::kReset, kOnConnections, kLoginFlags,
+        {Trait::kEndsWatching, Trait::kChangesView, Trait::kChangesUser, Trait::kServesSubscribers},
+        "6.2.0", "Makes the connection as if it were new"),
+    local("select", 2, run_select, kOnConnections, {kLoading, kStale, kFast},
+          {Trait::kChangesView, Trait::kNamesDatabase}, "1.0.0",
+          "Selects a database; there is only 0"),
+    subscription({.name = "subscribe", .joins = true}, "Subscribes to channels"),
+    subscription({.name = "unsubscribe"}, "Ends subscriptions to channels"),
+    local("unwatch", 1, run_unwatch, kOnTransactions, kControlFlags, {Trait::kEndsWatching},
+          "2.2.0", "Forgets the watched keys"),
 };
+
+}  // namespace rows
+
+using rows::kLocalCommands;
 
 const LocalCommand* find_row(std::string_view name) {
   const auto it = std::find_if(std::begin(kLocalCommands), std::end(kLocalCommands),
@@ -249,25 +249,29 @@ std::optional<std::string> unsupported_error(const kv::Command& command,
 
 std::span<const LocalCommand> local_commands() { return kLocalCommands; }
 
-const LocalCommand* find_local(const kv::Command& command) {
+CommandRow look_up(const kv::Command& command) {
+  if (const kv::CommandSpec* spec = find_public(command.args(0))) return {spec};
   const std::string name = lower_case(command.args(0));
   const LocalCommand* row = name.find('|') == std::string::npos ? find_row(name) : nullptr;
-  if (row == nullptr || command.args_size() == 1 || !is_container(*row)) return row;
-  return find_row(name + "|" + lower_case(command.args(1)));
+  if (row != nullptr && command.args_size() > 1 && is_container(*row)) {
+    row = find_row(name + "|" + lower_case(command.args(1)));
+  }
+  return {row == nullptr ? nullptr : &row->spec, row};
 }
 
-std::optional<std::string> check_command(const kv::Command& command) {
-  if (auto error = check_script_arguments(command)) return error;
-  if (find_public(command.args(0)) != nullptr) return kv::check_call(command, Rules::newest());
-  const LocalCommand* row = find_local(command);
-  if (row == nullptr) {
+std::optional<std::string> check_command(CommandRow row, const kv::Command& command) {
+  if (row.spec == nullptr) {
     const kv::CommandSpec* container = find_any(command.args(0));
     if (auto error = unsupported_error(command, container)) return error;
     if (container == nullptr) return "ERR " + kv::unknown_command_error(command);
     return unknown_subcommand_error(*find_row(container->name), command.args(1));
   }
-  if (!row->spec.accepts(command.args_size())) return "ERR " + kv::arity_error(row->spec);
-  return std::nullopt;
+  if (!row.spec->accepts(command.args_size())) return "ERR " + kv::arity_error(*row.spec);
+  if (row.local != nullptr) return std::nullopt;
+  if (auto error = row.spec->runs_script() ? check_script_arguments(command) : std::nullopt)
+    return error;
+  const auto checked = kv::CheckedCommand::check(row.spec, command, Rules::newest());
+  return checked.is_valid() ? std::nullopt : std::optional(checked.error());
 }
 
 std::vector<const kv::CommandSpec*> all_commands() {

@@ -78,19 +78,20 @@ bool accept_hello(Shared& shared, Session& session, const kv::Command& command, 
 
 }  // namespace
 
-std::optional<Credentials> credentials_in(std::string_view name, const kv::Command& command) {
-  if (name == "auth" && command.args_size() <= 3) {
-    const BytesView user = command.args_size() == 3 ? command.args(1) : kv::kDefaultUser;
-    return Credentials{command.args(0), user, *command.args().rbegin()};
-  }
-  if (name != "hello") return std::nullopt;
+std::optional<Credentials> credentials_of_auth(const kv::Command& command) {
+  if (command.args_size() > 3) return std::nullopt;
+  const BytesView user = command.args_size() == 3 ? command.args(1) : kv::kDefaultUser;
+  return Credentials{command.args(0), user, *command.args().rbegin()};
+}
+
+std::optional<Credentials> credentials_of_hello(const kv::Command& command) {
   Hello hello;
   kv::Value ignored;
   return parse_hello(command, hello, ignored) ? hello.credentials : std::nullopt;
 }
 
 void run_auth(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  const auto given = credentials_in("auth", command);
+  const auto given = credentials_of_auth(command);
   if (!given) return kv::set_error(reply, kv::kSyntaxError);
   if (command.args_size() == 2 && shared.permissions.is_known && is_open_to_all(shared)) {
     return kv::set_error(reply,

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <string_view>
 
 #include "gateway/logins.h"
 
@@ -15,7 +14,8 @@ void run_client_setname(Shared& shared, Session& session, const kv::Command& com
 void run_client_setinfo(Shared& shared, Session& session, const kv::Command& command,
                         kv::Value& reply);
 
-// It is nullopt unless the command is a well-formed login. The name is that of its row.
-std::optional<Credentials> credentials_in(std::string_view name, const kv::Command& command);
+// These return nullopt unless the command is a well-formed login.
+std::optional<Credentials> credentials_of_auth(const kv::Command& command);
+std::optional<Credentials> credentials_of_hello(const kv::Command& command);
 
 }  // namespace steward::gateway

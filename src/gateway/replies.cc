@@ -4,7 +4,7 @@
 
 #include "gateway/config_commands.h"
 #include "service/audit/audit.pb.h"
-#include "service/kv/command_table.h"
+#include "service/kv/checked_command.h"
 #include "service/kv/reply.h"
 #include "wire/schema.h"
 
@@ -21,13 +21,13 @@ std::string error_text(const Error& error, bool wrote) {
   return (unavailable ? "CLUSTERDOWN " : "ERR ") + error.message;
 }
 
-std::optional<kv::Value> version_error(const kv::Command& command, const kv::Value& reply) {
+std::optional<kv::Value> version_error(const kv::CommandSpec& spec, const kv::Command& command,
+                                       const kv::Value& reply) {
   if (!reply.has_error()) return std::nullopt;
-  const kv::CommandSpec& spec = *kv::find_command(command.args(0));
   const bool is_unknown = spec.feature
                               ? reply.error() == "ERR " + kv::unknown_command_error(command)
                               : reply.error() == kv::kSyntaxError;
-  if (!is_unknown || !kv::is_of_newer_rules(spec, command)) return std::nullopt;
+  if (!is_unknown || !kv::CheckedCommand(spec, command).form().is_newer) return std::nullopt;
   const Rules needed = Rules::first_with(spec.feature.value_or(Feature::kExpiry));
   kv::Value error;
   const std::string start = spec.feature ? "ERR unknown command '" : "ERR unknown option of '";

@@ -16,7 +16,8 @@ std::string error_text(const Error& error, bool wrote);
 
 // The gateway has passed this command, so the cluster's version must be too old if the service
 // does not know it. Returns the error that says so.
-std::optional<kv::Value> version_error(const kv::Command& command, const kv::Value& reply);
+std::optional<kv::Value> version_error(const kv::CommandSpec& spec, const kv::Command& command,
+                                       const kv::Value& reply);
 
 // How many commands an audit::Response answers.
 int values_in(const Bytes& result);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "gateway/command_row.h"
 #include "gateway/foreign.h"
 #include "service/kv/kv.pb.h"
 #include "wire/limits.h"
@@ -23,6 +24,7 @@ struct ParsedCommand {
   kv::Command command;
   std::size_t cost = 0;      // at least the bytes it takes within a kv::Request, and its memory
   std::string_view refusal;  // static text
+  CommandRow row = {};       // Backlog::peek looks it up.
 };
 
 // Takes requests, multibulk or inline, from a stream cut anywhere. Holds at most one partial

@@ -47,11 +47,12 @@ void note_refused_select(const Shared& shared, Session& session, const kv::Comma
 
 std::optional<std::string_view> check_selection(const Session& session,
                                                 const kv::CommandSpec& spec) {
-  if (session.lacks_database && (spec.has_keys() || !spec.has_no_data)) {
+  if (session.lacks_database &&
+      (spec.has_keys() || spec.runs_script() || spec.is_on(kv::Target::kAllKeys))) {
     return "ERR this connection has no database, because its SELECT was refused: use SELECT 0, or "
            "start the gateway with --any-database to treat every database as 0";
   }
-  if (session.view != audit::VIEW_LIVE && spec.write != nullptr) {
+  if (session.view != audit::VIEW_LIVE && spec.writes()) {
     return "READONLY this state was regenerated for reading; SELECT 0 to write";
   }
   return std::nullopt;

@@ -36,11 +36,6 @@ void write_confirmation(const SubscriptionVerb& verb, const Bytes* name, const S
 
 }  // namespace
 
-std::optional<SubscriptionVerb> SubscriptionVerb::of(std::string_view row_name) {
-  if (!row_name.ends_with("subscribe")) return std::nullopt;
-  return SubscriptionVerb{row_name, !row_name.ends_with("unsubscribe"), row_name.starts_with('p')};
-}
-
 kv::Topic SubscriptionVerb::topic(const Bytes& argument, const kv::Login& login) const {
   kv::Topic result;
   result.set_kind(of_patterns ? kv::Topic::PATTERN : kv::Topic::CHANNEL);

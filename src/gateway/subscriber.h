@@ -15,23 +15,13 @@
 #include <utility>
 #include <vector>
 
+#include "gateway/command_row.h"
 #include "gateway/outbox.h"
 #include "gateway/session.h"
 #include "service/messages/messages.pb.h"
 #include "service/messages/wild_parts.h"
 
 namespace steward::gateway {
-
-// One of SUBSCRIBE, PSUBSCRIBE, UNSUBSCRIBE and PUNSUBSCRIBE.
-struct SubscriptionVerb {
-  // `row_name` is from the table of commands. The result is nullopt for all other commands.
-  static std::optional<SubscriptionVerb> of(std::string_view row_name);
-  kv::Topic topic(const Bytes& argument, const kv::Login& login) const;
-
-  std::string_view name;
-  bool joins = false;
-  bool of_patterns = false;
-};
 
 class Subscriber {
  public:

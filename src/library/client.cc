@@ -144,8 +144,8 @@ class Client::Impl {
     pending->request.set_reserved_bytes(limits::kMaxResultBytes);
     kv::Command& command = *pending->request.add_commands();
     for (Bytes& word : words) command.add_args(std::move(word));
-    if (const auto problem = kv::check_call(command, Rules::newest()))
-      return pending->done(bad_input(*problem));
+    if (const kv::CheckedCommand checked = kv::check(command); !checked.is_valid())
+      return pending->done(bad_input(checked.error()));
     attempt(pending);
   }
 
@@ -176,7 +176,7 @@ class Client::Impl {
   }
 
   void send(const std::shared_ptr<PendingCommand>& pending) {
-    const bool update = kv::find_command(pending->request.commands(0).args(0))->write != nullptr;
+    const bool update = kv::find_command(pending->request.commands(0).args(0))->writes();
     pending->is_tracked |= backend_->keeps_graph().value_or(false);
     pending->request.set_can_track(!pending->is_tracked);
     Bytes payload = pending->request.SerializeAsString();

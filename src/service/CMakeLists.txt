@@ -1,4 +1,4 @@
-set(collections algebra_commands.cc blocking.cc collection.cc collection_call.cc command_rows.cc
+set(collections algebra_commands.cc blocking.cc collection.cc collection_call.cc
   draft.cc hash_commands.cc list_commands.cc member_commands.cc node_store.cc ordered_tree.cc
   pop_commands.cc scores.cc sorted_set_commands.cc tree_node.cc)
 list(TRANSFORM collections PREPEND collections/)
@@ -12,7 +12,7 @@ steward_library(service
     kv/request_runner.cc kv/key_hash.cc audit/legacy/writer_buckets.cc
     audit/execution_trace.cc kv/deadlines.cc kv/expiry_commands.cc kv/number_commands.cc
     kv/key_commands.cc kv/script_commands.cc kv/script_store.cc
-    kv/set_options.cc kv/unsupported.cc
+    kv/call.cc kv/checked_command.cc kv/set_options.cc kv/unsupported.cc
     kv/own_time.cc kv/request_timing.cc kv/sender_times.cc
     kv/search_commands.cc kv/string_commands.cc kv/message_commands.cc
     access/access_rule.cc access/permit.cc access/rule_table.cc
@@ -37,7 +37,7 @@ steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test
     TimedStore.NoWriteRepliesWithMoreThanOneValue)
 steward_test(guarded_store
   SOURCES access/permit_test.cc audit/live_store_test.cc messages/broker_test.cc
-    messages/wild_parts_test.cc
+    messages/wild_parts_test.cc kv/checked_command_test.cc
     audit/member_writers_test.cc collections/collection_call_test.cc collections/ordered_tree_test.cc
   DEPS steward_service HEADERS wire JOINED)
 steward_test(script_room SOURCES kv/script_room_test.cc DEPS steward_service HEADERS wire

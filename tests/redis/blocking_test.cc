@@ -25,7 +25,7 @@ struct ObservedBackend final : connect::Backend {
       changes += messages.registration().changes_size();
     }
     const auto blocks = [](const kv::Command& one) {
-      return kv::find_command(one.args(0))->blocks;
+      return kv::find_command(one.args(0))->blocks();
     };
     if (std::ranges::none_of(request.commands(), blocks)) {
       return inner.submit(std::move(payload), packed, std::move(done));

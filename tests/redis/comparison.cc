@@ -14,7 +14,7 @@ bool is_among(BytesView name, std::initializer_list<BytesView> names) {
 
 bool may_write(const Words& command) {
   const kv::CommandSpec* spec = kv::find_command(command[0]);
-  return spec != nullptr && spec->write != nullptr;
+  return spec != nullptr && spec->writes();
 }
 
 bool has_lexical_range(const Words& command) {
@@ -79,7 +79,9 @@ Words keys_in(const Words& command) {
   const kv::CommandSpec* spec = kv::find_command(command[0]);
   Words keys;
   if (spec != nullptr && spec->accepts(call.args_size())) {
-    kv::for_each_key(*spec, call, [&keys](const Bytes& key) { keys.push_back(key); });
+    kv::CheckedCommand(*spec, call).for_each_key([&keys](const Bytes& key, const kv::Use& /*use*/) {
+      keys.push_back(key);
+    });
   }
   return keys;
 }
@@ -234,7 +236,7 @@ void Comparison::restart_with(const std::vector<Words>& commands) {
 
 void Comparison::expect_all_commands_used() const {
   for (const kv::CommandSpec& spec : kv::commands()) {
-    EXPECT_TRUE(spec.on_collections == nullptr || used_.contains(Bytes(spec.name)))
+    EXPECT_TRUE(!spec.is_on_collections() || used_.contains(Bytes(spec.name)))
         << spec.name << " has never succeeded. Add it to tests/redis/forms.";
   }
 }

@@ -12,7 +12,6 @@ EXCEPTIONS = {
     "client::Client",
     "crypto::BlsPublicKey",
     "crypto::RsaShoupPublicKey",
-    "kv::KvStore",
     "records::Forest",
     "sim::Checker",
     "verify::Verifier",

@@ -67,7 +67,7 @@ void warn_about_key(const kv::AccessRule& rule, KeyStanding standing) {
     process::remark(
         "warning: this key is an operator's, so it can lift its own rule. For backups and `steward "
         "graph`, it must be able to read all keys\n");
-  } else if (!kv::allows_command(rule, "auth", "fast connection")) {
+  } else if (!kv::allows_auth(rule)) {
     process::remark(
         "warning: this rule forbids AUTH, so no user can log in at a gateway with this key. To "
         "allow that, add +auth or +@connection\n");

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "service/kv/command_table.h"
 #include "service/kv/glob.h"
+#include "service/kv/words.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -71,7 +71,7 @@ Status add_command_word(AccessRule& rule, std::string_view word) {
   if (name == "@all") {
     rule.clear_commands();
   } else if (name.starts_with('@')) {
-    if (std::ranges::count(kCategories, name.substr(1)) == 0) {
+    if (!category_called(name.substr(1))) {
       return bad_input("there is no such category: ACL CAT lists them");
     }
   } else if (name.empty() ||
@@ -121,6 +121,12 @@ bool covers(BytesView glob, BytesView prefix) {
 }
 
 }  // namespace
+
+std::optional<Category> category_called(std::string_view name) {
+  const auto found = std::ranges::find(kCategories, name);
+  if (found == kCategories.end()) return std::nullopt;
+  return static_cast<Category>(found - kCategories.begin());
+}
 
 const AccessRule& open_rule() {
   static const AccessRule rule = [] {
@@ -204,16 +210,6 @@ std::string describe_rule(const AccessRule& rule, bool of_client) {
   return line;
 }
 
-bool has_word(std::string_view words, std::string_view word) {
-  for (auto at = words.find(word); at != std::string_view::npos; at = words.find(word, at + 1)) {
-    const std::size_t end = at + word.size();
-    if ((at == 0 || words[at - 1] == ' ') && (end == words.size() || words[end] == ' ')) {
-      return !word.empty() && word.find(' ') == std::string_view::npos;
-    }
-  }
-  return false;
-}
-
 bool allows_login(const AccessRule& rule, BytesView credential) {
   const auto is_meant = [credential](BytesView hash) {
     return hash.size() > kPasswordHashPrefix.size() &&
@@ -222,13 +218,16 @@ bool allows_login(const AccessRule& rule, BytesView credential) {
   return rule.enabled() && (rule.nopass() || std::ranges::any_of(rule.passwords(), is_meant));
 }
 
-bool allows_command(const AccessRule& rule, std::string_view name, std::string_view categories) {
+bool allows_command(const AccessRule& rule, std::string_view name, Categories categories) {
+  const auto is_in = [categories](std::optional<Category> one) {
+    return one && categories.has(*one);
+  };
   const std::string_view container = name.substr(0, name.find('|'));
   for (int i = rule.commands_size() - 1; i >= 0; --i) {
     const std::string_view word = rule.commands(i);
     const std::string_view named = word.substr(word.empty() ? 0 : 1);
     const bool applies = named.starts_with('@')
-                             ? named == "@all" || has_word(categories, named.substr(1))
+                             ? named == "@all" || is_in(category_called(named.substr(1)))
                              : named == name || named == container;
     if (applies) return word.starts_with('+');
   }

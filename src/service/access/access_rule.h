@@ -2,14 +2,15 @@
 // What they accept is part of Feature::kPermissions.
 #pragma once
 
-#include <array>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "common/bytes.h"
 #include "common/result.h"
 #include "service/access/access.pb.h"
+#include "service/kv/command_spec.h"
 
 namespace steward::kv {
 
@@ -19,11 +20,7 @@ inline constexpr int kMaxPasswords = 4;                // A gateway tries each o
 // The parameters are fixed, so that no rule can make a gateway spend more on a login.
 inline constexpr std::string_view kPasswordHashPrefix = "$argon2id$v=19$m=19456,t=2,p=1$";
 
-// These are Redis 7.0's, in its order.
-inline constexpr auto kCategories = std::to_array<std::string_view>(
-    {"keyspace", "read",   "write",       "set",       "sortedset",  "list",        "hash",
-     "string",   "bitmap", "hyperloglog", "geo",       "stream",     "pubsub",      "admin",
-     "fast",     "slow",   "blocking",    "dangerous", "connection", "transaction", "scripting"});
+std::optional<Category> category_called(std::string_view name);
 
 // The rule of the user "default" until an operator changes it.
 const AccessRule& open_rule();
@@ -41,17 +38,12 @@ std::string describe_channels(const AccessRule& rule);
 std::string describe_commands(const AccessRule& rule);
 std::string describe_rule(const AccessRule& rule, bool of_client);
 
-// With neither, any pattern that matches is enough, as for EXISTS.
-struct KeyUse {
-  bool read = false;
-  bool write = false;
-};
-
-bool has_word(std::string_view words, std::string_view word);  // They are separated by blanks.
-
 bool allows_login(const AccessRule& rule, BytesView credential);
-// `name` is in lower case, and is "client|id" for a subcommand. `categories` is as in CommandSpec.
-bool allows_command(const AccessRule& rule, std::string_view name, std::string_view categories);
+// `name` is in lower case, and is "client|id" for a subcommand.
+bool allows_command(const AccessRule& rule, std::string_view name, Categories categories);
+inline bool allows_auth(const AccessRule& rule) {
+  return allows_command(rule, "auth", {Category::kFast, Category::kConnection});
+}
 bool allows_key(const AccessRule& rule, BytesView key, KeyUse use);
 bool allows_prefix(const AccessRule& rule, BytesView prefix, KeyUse use);  // every key with it
 bool allows_channel(const AccessRule& rule, BytesView channel);

@@ -3,23 +3,52 @@
 #include <algorithm>
 #include <array>
 
-#include "service/collections/scores.h"
-#include "service/kv/command_table.h"
 #include "service/kv/glob.h"
-#include "service/kv/scan_options.h"
-#include "service/kv/set_options.h"
-#include "service/messages/keyspace_events.h"
-#include "service/messages/messages.pb.h"
-#include "wire/limits.h"
+#include "service/kv/words.h"
 
 namespace steward::kv {
 namespace {
 
 constexpr std::size_t kMaxObjectBytes = 128;
-constexpr std::array kReadsOfEachType = {"get", "hscan", "sscan", "lrange", "zscan"};
-constexpr std::array kWritesOfEachType = {"set", "hset", "sadd", "rpush", "zadd"};
 
-std::string_view categories_of(std::string_view name) { return find_command(name)->categories; }
+// A request that is no command needs the permission of commands that can do the same. The answers
+// are replicated, so these lists must not grow with the table of commands.
+struct Precedent {
+  std::string_view name;
+  Categories categories;
+};
+
+namespace precedent {
+
+using enum Category;
+constexpr Categories kSubscribing{kPubSub, kSlow};
+constexpr Categories kListWait{kWrite, kList, kSlow, kBlocking};
+constexpr auto kWaits = std::to_array<Precedent>({
+    {"blpop", kListWait},
+    {"brpop", kListWait},
+    {"blmove", kListWait},
+    {"blmpop", kListWait},
+    {"brpoplpush", kListWait},
+    {"bzmpop", {kWrite, kSortedSet, kSlow, kBlocking}},
+    {"bzpopmax", {kWrite, kSortedSet, kFast, kBlocking}},
+    {"bzpopmin", {kWrite, kSortedSet, kFast, kBlocking}},
+});
+constexpr auto kReadsOfEachType = std::to_array<Precedent>({
+    {"get", {kRead, kString, kFast}},
+    {"hscan", {kRead, kHash, kSlow}},
+    {"sscan", {kRead, kSet, kSlow}},
+    {"lrange", {kRead, kList, kSlow}},
+    {"zscan", {kRead, kSortedSet, kSlow}},
+});
+constexpr auto kWritesOfEachType = std::to_array<Precedent>({
+    {"set", {kWrite, kString, kSlow}},
+    {"hset", {kWrite, kHash, kFast}},
+    {"sadd", {kWrite, kSet, kFast}},
+    {"rpush", {kWrite, kList, kFast}},
+    {"zadd", {kWrite, kSortedSet, kFast}},
+});
+
+}  // namespace precedent
 
 Refusal refusal_of(Refusal::Reason reason, BytesView object, bool by_client) {
   Refusal refusal;
@@ -33,51 +62,10 @@ std::uint64_t price_of_match(BytesView glob, BytesView name) {
   return 16 + bytes_after_star(glob) * name.size();
 }
 
-bool set_reveals_value(const Command& command) {
-  if (command.args_size() == 3) return false;
-  const auto options = parse_set_options(command, Rules::newest());
-  return options && (options->get || options->only_equal_to != nullptr);
-}
-
-bool zadd_reveals_score(const Command& command) {
-  for (int i = 2; i < command.args_size() && !parse_score(command.args(i)); ++i) {
-    if (lower_case(command.args(i)) == "incr") return true;
-  }
-  return false;
-}
-
-KeyUse use_of(const CommandSpec& spec, const Command& command, const Bytes& key) {
-  if (spec.name == "set") return {set_reveals_value(command), true};
-  if (spec.name == "zadd") return {zadd_reveals_score(command), true};
-  if (spec.runs_script() || spec.name == "delifeq") return {true, true};
-  if (only_reads(spec, command, key)) return {true, false};
-  const bool has_target = spec.name == "copy" || spec.name.starts_with("rename") || spec.moves();
-  if (has_target && &key == &command.args(2)) return {false, true};
-  return {has_word(spec.key_access, "access"), !spec.key_access.starts_with("RO")};
-}
-
 std::string name_with_subcommand(const CommandSpec& spec, const Command& command) {
   constexpr std::size_t kLongestSubcommand = 16;
   const std::string word = lower_case(BytesView(command.args(1)).substr(0, kLongestSubcommand));
   return std::string(spec.name) + (has_word(spec.subcommands, word) ? "|" + word : "");
-}
-
-// Every key that this KEYS or SCAN could return begins with the result.
-BytesView searched_prefix(const CommandSpec& spec, const Command& command) {
-  if (spec.name == "keys")
-    return literal_prefix(BytesView(command.args(1)).substr(0, limits::kMaxKeyBytes));
-  ScanOptions options;
-  Value error;
-  return parse_scan_options(command, Scanned::kKeys, options, error)
-             ? literal_prefix(options.pattern)
-             : BytesView();
-}
-
-// Flushing deletes every key. The others would silence or forge the notifications of any key.
-bool affects_all_keys(const CommandSpec& spec, const Command& command) {
-  if (spec.name == "publish") return is_notification_channel(command.args(1));
-  return spec.name == kNotifyCommand ||
-         (spec.write != nullptr && !spec.has_keys() && !spec.has_no_data && !spec.runs_script());
 }
 
 }  // namespace
@@ -107,47 +95,51 @@ std::optional<Refusal> Permit::check_login() const {
   return refusal_of(Refusal::LOGIN, *revoked_user_, false);
 }
 
-std::optional<Refusal> Permit::check(const CommandSpec& spec, const Command& command) const {
+std::optional<Refusal> Permit::check(const CheckedCommand& checked) const {
   if (is_unlimited()) return std::nullopt;
+  const CommandSpec& spec = checked.spec();
+  const Command& command = checked.command();
   const std::string_view name = spec.stands_for.empty() ? spec.name : spec.stands_for;
   auto refusal = spec.subcommands.empty()
                      ? check_command(name, spec.categories)
                      : check_command(name_with_subcommand(spec, command), spec.categories);
-  for_each_key(spec, command, [&](const Bytes& key) {
-    if (!refusal) refusal = check_key(key, use_of(spec, command, key));
+  checked.for_each_key([&](const Bytes& key, const Use& use) {
+    if (!refusal) refusal = check_key(key, use.needs);
   });
-  if (!refusal && spec.name == "publish") refusal = check_channel(command.args(1));
-  if (!refusal && affects_all_keys(spec, command)) refusal = check_prefix("", {.write = true});
-  if (!refusal && demands_complete_searches_ && (spec.name == "scan" || spec.name == "keys")) {
-    refusal = check_prefix(searched_prefix(spec, command), {.read = true});
+  if (!refusal && spec.is_on(Target::kChannel)) refusal = check_channel(command.args(1));
+  if (!refusal && checked.form().affects_all_keys) refusal = check_prefix("", {.write = true});
+  if (!refusal && demands_complete_searches_ && spec.searches_keys()) {
+    refusal = check_prefix(checked.form().searched_prefix, {.read = true});
     if (refusal) refusal->set_is_filtered_search(true);
   }
   return refusal;
 }
 
-std::optional<Refusal> Permit::check(const Topic& topic) const {
-  if (topic.kind() == Topic::KEY) {
-    const bool may_wait = std::ranges::any_of(commands(), [this](const CommandSpec& spec) {
-      return spec.blocks && !check_command(spec.name, spec.categories);
-    });
-    return may_wait ? check_key(topic.name(), {.read = true})
-                    : check_command("blpop", categories_of("blpop"));
+std::optional<Refusal> Permit::check_wait(BytesView key) const {
+  for (const auto& [name, categories] : precedent::kWaits) {
+    if (!check_command(name, categories)) return check_key(key, {.read = true});
   }
-  if (topic.kind() == Topic::PREFIX) {
-    if (auto refusal = check_command("get", categories_of("get"))) return refusal;
-    return check_prefix(topic.name(), {.read = true});
-  }
-  const bool is_pattern = topic.kind() == Topic::PATTERN;
-  if (auto refusal = check_command(is_pattern ? "psubscribe" : "subscribe", "pubsub slow")) {
-    return refusal;
-  }
-  if (!is_pattern) return check_channel(topic.name());
-  return demand(Refusal::CHANNEL, topic.name(),
-                [&](const AccessRule& rule) { return allows_pattern(rule, topic.name()); });
+  return check_command(precedent::kWaits.front().name, precedent::kWaits.front().categories);
 }
 
-std::optional<Refusal> Permit::check_command(std::string_view name,
-                                             std::string_view categories) const {
+std::optional<Refusal> Permit::check_watch(BytesView prefix) const {
+  const Precedent& get = precedent::kReadsOfEachType.front();
+  if (auto refusal = check_command(get.name, get.categories)) return refusal;
+  return check_prefix(prefix, {.read = true});
+}
+
+std::optional<Refusal> Permit::check_subscribe(BytesView channel) const {
+  if (auto refusal = check_command("subscribe", precedent::kSubscribing)) return refusal;
+  return check_channel(channel);
+}
+
+std::optional<Refusal> Permit::check_psubscribe(BytesView pattern) const {
+  if (auto refusal = check_command("psubscribe", precedent::kSubscribing)) return refusal;
+  return demand(Refusal::CHANNEL, pattern,
+                [&](const AccessRule& rule) { return allows_pattern(rule, pattern); });
+}
+
+std::optional<Refusal> Permit::check_command(std::string_view name, Categories categories) const {
   return demand(Refusal::COMMAND, name,
                 [&](const AccessRule& rule) { return allows_command(rule, name, categories); });
 }
@@ -176,13 +168,19 @@ bool Permit::may_use_channel(BytesView channel) const {
 }
 
 bool Permit::may_read_everything() const {
-  const auto may_run = [this](BytesView name) { return !check_command(name, categories_of(name)); };
-  return std::ranges::all_of(kReadsOfEachType, may_run) && !check_prefix("", {.read = true});
+  const auto may_run = [this](const Precedent& one) {
+    return !check_command(one.name, one.categories);
+  };
+  return std::ranges::all_of(precedent::kReadsOfEachType, may_run) &&
+         !check_prefix("", {.read = true});
 }
 
 bool Permit::may_write_everything() const {
-  const auto may_run = [this](BytesView name) { return !check_command(name, categories_of(name)); };
-  return std::ranges::all_of(kWritesOfEachType, may_run) && !check_prefix("", {.write = true});
+  const auto may_run = [this](const Precedent& one) {
+    return !check_command(one.name, one.categories);
+  };
+  return std::ranges::all_of(precedent::kWritesOfEachType, may_run) &&
+         !check_prefix("", {.write = true});
 }
 
 std::uint64_t Permit::price_of_key(BytesView key) const {

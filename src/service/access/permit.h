@@ -8,12 +8,9 @@
 #include <string_view>
 
 #include "service/access/access_rule.h"
+#include "service/kv/checked_command.h"
 
 namespace steward::kv {
-
-class Command;
-struct CommandSpec;
-class Topic;
 
 class Permit {
  public:
@@ -32,10 +29,13 @@ class Permit {
   const AccessRule* client_rule() const { return client_; }
   const AccessRule* user_rule() const { return user_; }
 
-  // Each of these includes check_login(). `spec` accepts the command, and may be a gateway's row.
+  // Each of these includes check_login(). The command may be a gateway's own.
   std::optional<Refusal> check_login() const;
-  std::optional<Refusal> check(const CommandSpec& spec, const Command& command) const;
-  std::optional<Refusal> check(const Topic& topic) const;
+  std::optional<Refusal> check(const CheckedCommand& checked) const;
+  std::optional<Refusal> check_wait(BytesView key) const;
+  std::optional<Refusal> check_watch(BytesView prefix) const;
+  std::optional<Refusal> check_subscribe(BytesView channel) const;
+  std::optional<Refusal> check_psubscribe(BytesView pattern) const;
   std::optional<Refusal> check_key(BytesView key, KeyUse use) const;
 
   bool may_read(BytesView key) const;
@@ -43,7 +43,7 @@ class Permit {
   bool may_read_everything() const;
   bool may_write_everything() const;
 
-  // The work of checking one key or channel, in the units of request_runner.h.
+  // The work of checking one key or channel, in the units of request_limits.h.
   std::uint64_t price_of_key(BytesView key) const;
   std::uint64_t price_of_channel(BytesView channel) const;
 
@@ -52,7 +52,7 @@ class Permit {
   bool both(Allows allows) const;
   template <class Allows>
   std::optional<Refusal> demand(Refusal::Reason reason, BytesView object, Allows allows) const;
-  std::optional<Refusal> check_command(std::string_view name, std::string_view categories) const;
+  std::optional<Refusal> check_command(std::string_view name, Categories categories) const;
   std::optional<Refusal> check_prefix(BytesView prefix, KeyUse use) const;
   std::optional<Refusal> check_channel(BytesView channel) const;
 

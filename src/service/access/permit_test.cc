@@ -42,9 +42,9 @@ TEST_F(Permissions, EveryCommandIsRefusedAtEachOfItsKeys) {
   saved_.save(store_);
   const SavedState before = saved_;
   for (const CommandSpec& spec : commands()) {
-    const int words = std::abs(spec.arity) + (spec.last_key < 0 ? spec.key_step : 0);
-    const int last = spec.last_key < 0 ? words + spec.last_key : spec.last_key;
-    for (int key = spec.first_key; key > 0 && key <= last; key += spec.key_step) {
+    const int words = std::abs(spec.arity) + (spec.keys.last < 0 ? spec.keys.step : 0);
+    const int last = spec.keys.last < 0 ? words + spec.keys.last : spec.keys.last;
+    for (int key = spec.keys.first; key > 0 && key <= last; key += spec.keys.step) {
       std::string line(spec.name);
       for (int i = 1; i < words; ++i) line += i == key ? " secret" : " own:a";
       EXPECT_EQ(run("gateway", line), "NOPERM") << line;

@@ -4,8 +4,8 @@
 #include <set>
 #include <vector>
 
-#include "service/kv/command_table.h"
 #include "service/kv/glob.h"
+#include "service/kv/words.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -187,7 +187,7 @@ RuleSet RuleTable::shown_to(BytesView client, bool is_operator) const {
   if (own != nullptr) *shown.mutable_own() = *own;
   if (is_operator) return shown;
   shown.clear_clients();
-  if (own == nullptr || allows_command(*own, "auth", "fast connection")) return shown;
+  if (own == nullptr || allows_auth(*own)) return shown;
   shown.set_hides_users(true);
   shown.clear_users();
   if (const AccessRule* rule = rule_in(users_, kDefaultUser)) {

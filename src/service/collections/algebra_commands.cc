@@ -2,6 +2,7 @@
 // counted.
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <map>
 #include <span>
@@ -11,10 +12,13 @@
 
 #include "service/collections/handlers.h"
 #include "service/collections/scores.h"
+#include "service/kv/command_groups.h"
+#include "service/kv/rows.h"
 
 namespace steward::kv {
 namespace {
 
+enum class Algebra : std::uint8_t { kUnion, kIntersection, kDifference, kSharedCount };
 enum class Aggregate : std::uint8_t { kSum, kMin, kMax };
 
 struct Operand {
@@ -33,18 +37,15 @@ struct Formula {
 // The names point into the operands, which do not change.
 using Scored = std::vector<std::pair<double, BytesView>>;
 
-bool name_has(const CollectionCall& call, std::string_view part) {
-  return call.name().find(part) != std::string_view::npos;
-}
-
 bool has_scores(const CollectionCall& call) { return call.spec().type == KeyType::kSortedSet; }
 
 // Returns the positions of the first operand and of the first option.
 std::pair<int, int> find_operands(CollectionCall& call) {
-  const int first = call.spec().key_count_at + 1;
+  const int first = call.spec().keys.count_at + 1;
   if (first == 1) return {call.spec().stores() ? 2 : 1, call.words()};
   if (has_scores(call) && call.integer(first - 1) < 1) {
-    call.fail("ERR at least 1 input key is needed for '" + std::string(call.name()) + "' command");
+    call.fail("ERR at least 1 input key is needed for '" + std::string(call.spec().name) +
+              "' command");
   }
   const std::uint64_t keys = call.count(first - 1, 1, "ERR numkeys should be greater than 0");
   if (std::cmp_greater(keys, call.words() - first)) {
@@ -78,13 +79,13 @@ Aggregate parse_aggregate(CollectionCall& call, int position) {
   return call.choice(position, "min", "max") ? Aggregate::kMax : Aggregate::kMin;
 }
 
-Formula parse_formula(CollectionCall& call) {
+Formula parse_formula(CollectionCall& call, Algebra algebra) {
   Formula formula;
   const auto [first, end] = find_operands(call);
   // Redis checks the types before the options only for sorted sets.
   if (has_scores(call)) open_operands(call, first, end, formula);
-  const bool counts = name_has(call, "card");
-  const bool combines = !counts && !name_has(call, "diff");
+  const bool counts = algebra == Algebra::kSharedCount;
+  const bool combines = !counts && algebra != Algebra::kDifference;
   for (int i = end; i < call.words() && call.goes_on(); ++i) {
     if (combines && call.says(i, "weights")) {
       i = parse_weights(call, i, formula);
@@ -162,7 +163,7 @@ void store_result(CollectionCall& call, const Scored& result) {
     if (!call.goes_on()) return;
     has_scores(call) ? target.set_score(name, score) : static_cast<void>(target.put(name));
   }
-  call.changed(1, call.name());
+  call.changed();
 }
 
 void return_result(CollectionCall& call, Scored result, bool with_scores, Value& reply) {
@@ -177,19 +178,81 @@ void return_result(CollectionCall& call, Scored result, bool with_scores, Value&
   }
 }
 
-}  // namespace
-
+template <Algebra kAlgebra>
 void run_algebra(CollectionCall& call, Value& reply) {
-  Formula formula = parse_formula(call);
+  Formula formula = parse_formula(call, kAlgebra);
+  const bool subtracts = kAlgebra == Algebra::kDifference;
   if (!call.goes_on()) return;
   // Redis begins with the smallest operand, and the order decides how sums are rounded.
-  if (!name_has(call, "diff")) std::ranges::stable_sort(formula.operands, {}, &Operand::size);
-  Scored result = name_has(call, "union") ? union_of(call, formula)
-                                          : filter_first(call, formula, name_has(call, "inter"));
+  if (!subtracts) std::ranges::stable_sort(formula.operands, {}, &Operand::size);
+  Scored result = kAlgebra == Algebra::kUnion ? union_of(call, formula)
+                                              : filter_first(call, formula, !subtracts);
   if (!call.goes_on()) return;
   if (call.spec().stores()) store_result(call, result);
-  if (call.spec().stores() || name_has(call, "card")) return set_count(reply, result.size());
+  if (call.spec().stores() || kAlgebra == Algebra::kSharedCount)
+    return set_count(reply, result.size());
   return_result(call, std::move(result), formula.with_scores, reply);
 }
+
+}  // namespace
+
+namespace row {
+
+// clang-format off
+constexpr auto kAlgebraCommands = std::to_array<CommandSpec>({
+  {"sdiff", -2, run_algebra<Algebra::kDifference>, Feature::kCollections, kOnSets, {kReadOnly},
+   many_keys(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"1.0.0", "O(N log N)", "Returns the difference of sets"}},
+  {"sdiffstore", -3, run_algebra<Algebra::kDifference>, Feature::kCollections, kOnSets,
+   {kWrite, kDenyOom}, key_and_sources(kStores), kShortReply, Work::kWholeCollections,
+   event("sdiffstore"),
+   {"1.0.0", "O(N log N)", "Stores the difference of sets"}},
+  {"sinter", -2, run_algebra<Algebra::kIntersection>, Feature::kCollections, kOnSets, {kReadOnly},
+   many_keys(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"1.0.0", "O(N log N)", "Returns the intersection of sets"}},
+  {"sintercard", -3, run_algebra<Algebra::kSharedCount>, Feature::kCollections, kOnSets,
+   {kReadOnly}, keys_counted_at(1, kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"7.0.0", "O(N log N)", "Counts the members that sets share"}},
+  {"sinterstore", -3, run_algebra<Algebra::kIntersection>, Feature::kCollections, kOnSets,
+   {kWrite, kDenyOom}, key_and_sources(kUpdates), kShortReply, Work::kWholeCollections,
+   event("sinterstore"),
+   {"1.0.0", "O(N log N)", "Stores the intersection of sets"}},
+  {"sunion", -2, run_algebra<Algebra::kUnion>, Feature::kCollections, kOnSets, {kReadOnly},
+   many_keys(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"1.0.0", "O(N log N)", "Returns the union of sets"}},
+  {"sunionstore", -3, run_algebra<Algebra::kUnion>, Feature::kCollections, kOnSets,
+   {kWrite, kDenyOom}, key_and_sources(kStores), kShortReply, Work::kWholeCollections,
+   event("sunionstore"),
+   {"1.0.0", "O(N log N)", "Stores the union of sets"}},
+  {"zdiff", -3, run_algebra<Algebra::kDifference>, Feature::kCollections, kOnSortedSets,
+   {kReadOnly}, keys_counted_at(1, kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"6.2.0", "O(N log N)", "Returns the difference of sorted sets"}},
+  {"zdiffstore", -4, run_algebra<Algebra::kDifference>, Feature::kCollections, kOnSortedSets,
+   {kWrite, kDenyOom}, key_and_counted_sources(kStores), kShortReply, Work::kWholeCollections,
+   event("zdiffstore"),
+   {"6.2.0", "O(N log N)", "Stores the difference of sorted sets"}},
+  {"zinter", -3, run_algebra<Algebra::kIntersection>, Feature::kCollections, kOnSortedSets,
+   {kReadOnly}, keys_counted_at(1, kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"6.2.0", "O(N log N)", "Returns the intersection of sorted sets"}},
+  {"zintercard", -3, run_algebra<Algebra::kSharedCount>, Feature::kCollections, kOnSortedSets,
+   {kReadOnly}, keys_counted_at(1, kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"7.0.0", "O(N log N)", "Counts the members that sorted sets share"}},
+  {"zinterstore", -4, run_algebra<Algebra::kIntersection>, Feature::kCollections, kOnSortedSets,
+   {kWrite, kDenyOom}, key_and_counted_sources(kStores), kShortReply, Work::kWholeCollections,
+   event("zinterstore"),
+   {"2.0.0", "O(N log N)", "Stores the intersection of sorted sets"}},
+  {"zunion", -3, run_algebra<Algebra::kUnion>, Feature::kCollections, kOnSortedSets, {kReadOnly},
+   keys_counted_at(1, kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"6.2.0", "O(N log N)", "Returns the union of sorted sets"}},
+  {"zunionstore", -4, run_algebra<Algebra::kUnion>, Feature::kCollections, kOnSortedSets,
+   {kWrite, kDenyOom}, key_and_counted_sources(kStores), kShortReply, Work::kWholeCollections,
+   event("zunionstore"),
+   {"2.0.0", "O(N log N)", "Stores the union of sorted sets"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> algebra_commands() { return row::kAlgebraCommands; }
 
 }  // namespace steward::kv

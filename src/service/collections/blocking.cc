@@ -3,8 +3,9 @@
 #include <cmath>
 
 #include "service/collections/scores.h"
-#include "service/kv/command_table.h"
+#include "service/kv/checked_command.h"
 #include "service/kv/reply.h"
+#include "service/kv/words.h"
 
 namespace steward::kv {
 namespace {
@@ -22,13 +23,13 @@ bool names_an_end(const CommandSpec& spec, const Command& command, int position)
 }
 
 int position_after_keys(const CommandSpec& spec, const Command& command) {
-  return spec.key_count_at + 1 + declared_keys(command, spec.key_count_at);
+  return spec.keys.count_at + 1 + declared_keys(command, spec.keys.count_at);
 }
 
 }  // namespace
 
 Result<std::uint64_t> timeout_of(const CommandSpec& spec, const Command& command) {
-  const int position = spec.key_count_at != 0 ? 1 : command.args_size() - 1;
+  const int position = spec.keys.count_at != 0 ? 1 : command.args_size() - 1;
   const auto seconds = parse_score(command.args(position));
   if (!seconds) return bad_input("ERR timeout is not a float or out of range");
   const double ms = std::ceil(*seconds * 1000);
@@ -38,11 +39,11 @@ Result<std::uint64_t> timeout_of(const CommandSpec& spec, const Command& command
 }
 
 bool has_valid_options(const CommandSpec& spec, const Command& command) {
-  if (spec.name == "blmove")
+  if (spec.moves() && !spec.keys.of_first.end)
     return names_an_end(spec, command, 3) && names_an_end(spec, command, 4);
-  if (spec.key_count_at == 0) return true;
+  if (spec.keys.count_at == 0) return true;
   const int end = position_after_keys(spec, command);
-  if (end == spec.key_count_at + 1 || !names_an_end(spec, command, end)) return false;
+  if (end == spec.keys.count_at + 1 || !names_an_end(spec, command, end)) return false;
   if (command.args_size() == end + 1) return true;
   return command.args_size() == end + 3 && pop_option(command, end + 1) == "count" &&
          parse_integer(command.args(end + 2)).value_or(0) > 0;
@@ -51,12 +52,14 @@ bool has_valid_options(const CommandSpec& spec, const Command& command) {
 std::set<Bytes> sources_of(const CommandSpec& spec, const Command& command) {
   if (spec.moves()) return {command.args(1)};
   std::set<Bytes> keys;
-  for_each_key(spec, command, [&keys](const Bytes& key) { keys.insert(key); });
+  CheckedCommand(spec, command).for_each_key([&keys](const Bytes& key, const Use& /*use*/) {
+    keys.insert(key);
+  });
   return keys;
 }
 
 bool takes_upper_end(const CommandSpec& spec, const Command& command) {
-  if (spec.key_count_at == 0) return spec.name == "brpop" || spec.name == "bzpopmax";
+  if (const auto fixed = spec.keys.of_first.end) return fixed == End::kUpper;
   const std::string end = pop_option(command, position_after_keys(spec, command));
   return end == "right" || end == "max";
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <set>
 
+#include "common/bytes.h"
 #include "common/result.h"
 #include "service/kv/command_spec.h"
 

@@ -6,9 +6,9 @@
 #include "common/split_mix.h"
 #include "service/collections/blocking.h"
 #include "service/collections/scores.h"
-#include "service/kv/command_table.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/reply.h"
+#include "service/kv/words.h"
 
 namespace steward::kv {
 namespace {
@@ -23,7 +23,7 @@ constexpr std::uint64_t kPricePerOpenedKey = 2048;
 constexpr std::uint64_t kPricePerReplyPart = 192;
 
 bool is_allowed_descents(const CommandSpec& spec) {
-  return spec.on_collections != nullptr && !spec.takes_whole && !spec.stores();
+  return spec.is_on_collections() && spec.work != Work::kWholeCollections;
 }
 
 Draft::Work most_work_of(const Call& call) {
@@ -34,40 +34,35 @@ Draft::Work most_work_of(const Call& call) {
 }  // namespace
 
 CollectionCall::CollectionCall(const Keyspace& map, const Call& call)
-    : map_(map),
-      call_(call),
-      spec_(*find_command(call.command.args(0))),
-      draft_(map.nodes(), most_work_of(call)) {
+    : map_(map), call_(call), spec_(call.checked.spec()), draft_(map.nodes(), most_work_of(call)) {
   if (is_allowed_descents(spec_)) draft_.allow(2 * kPricePerOpenedKey);
 }
 
-void CollectionCall::read(const Keyspace& map, const Call& call, Value& reply) {
+void CollectionCall::read(CollectionHandler handler, const Keyspace& map, const Call& call,
+                          Value& reply) {
   CollectionCall running(map, call);
-  running.spec_.on_collections(running, reply);
+  handler(running, reply);
   running.finish(reply);
 }
 
-void CollectionCall::write(Keyspace& map, const Call& call, Value& reply) {
-  write_with(find_command(call.command.args(0))->on_collections, map, call, reply);
-}
-
-void CollectionCall::write_with(CollectionHandler handler, Keyspace& map, const Call& call,
-                                Value& reply) {
-  if (map.unmoved_bytes() > 0) return set_error(reply, kStillMoving);
+void CollectionCall::write(CollectionHandler handler, Keyspace& map, const Call& call,
+                           Value& reply) {
+  if (map.unmoved_bytes() > 0) return call.meet(Limit::kStillMoving, reply);
   CollectionCall running(map, call);
   handler(running, reply);
   if (!running.finish(reply) || running.changes_.empty()) return;
   if (reply.ByteSizeLong() > call.reply_budget) return;
-  running.has_room() ? running.commit(map) : set_error(reply, kOutOfMemory);
+  running.has_room() ? running.commit(map) : call.meet(Limit::kOutOfMemory, reply);
 }
 
 // Returns false if the reply has become an error.
 bool CollectionCall::finish(Value& reply) {
   const auto [budgeted, allowed] = draft_.work();
   call_.work += budgeted + allowed / kAllowedPerPaidUnit;
-  if (error_.empty() && draft_.is_over_budget()) error_ = kTooManyMembers;
-  if (!error_.empty()) set_error(reply, error_);
-  return error_.empty();
+  if (!error_.empty()) return set_error(reply, error_), false;
+  if (!limit_ && draft_.is_over_budget()) limit_ = Limit::kTooManyMembers;
+  if (limit_) call_.meet(*limit_, reply);
+  return !limit_;
 }
 
 // A command changes at most two keys, which may be the same.
@@ -77,7 +72,7 @@ bool CollectionCall::is_repeated(const Change& change) const {
 
 bool CollectionCall::has_room() const {
   if (map_.memory().limit == 0) return true;
-  if (!has_word(spec_.flags, "denyoom") && !spec_.moves()) return true;
+  if (!spec_.flags.has(Flag::kDenyOom) && !spec_.moves()) return true;
   std::int64_t added = draft_.added_bytes();
   for (const Change& change : changes_) {
     if (is_repeated(change)) continue;
@@ -113,13 +108,18 @@ void CollectionCall::fail(std::string_view error) {
   if (goes_on()) error_ = error;
 }
 
+void CollectionCall::fail(Limit limit) {
+  if (goes_on()) limit_ = limit;
+}
+
 bool CollectionCall::goes_on() const {
-  return error_.empty() && !draft_.is_over_budget() && reply_bytes_ <= call_.reply_budget;
+  return error_.empty() && !limit_ && !draft_.is_over_budget() &&
+         reply_bytes_ <= call_.reply_budget;
 }
 
 // A write may split or merge a node, and a new score changes three places of its sorted set.
 void CollectionCall::allow_descent(const Collection& collection, std::size_t bytes) {
-  const bool writes = spec_.write != nullptr;
+  const bool writes = spec_.writes();
   const std::uint64_t per_node =
       Draft::kPricePerRead + 2 * Draft::kPricePerStep + (writes ? Draft::kPricePerWrite : 0);
   const std::uint64_t paths = collection.type() == KeyType::kSortedSet ? 3 : 1;
@@ -180,7 +180,7 @@ std::uint64_t CollectionCall::count(int position, std::int64_t least, std::strin
 }
 
 void CollectionCall::check_timeout() {
-  if (!spec_.blocks) return;
+  if (!spec_.blocks()) return;
   if (const auto timeout = timeout_of(spec_, command()); !timeout) fail(timeout.error().message);
 }
 
@@ -221,6 +221,11 @@ void CollectionCall::changed(int position, std::string_view event) {
   // Redis only tells of the deletion if an empty result replaces a key.
   if (replacement_ && replacement_->collection.empty()) event = {};
   changes_.push_back({key, replacement_ ? &*replacement_ : &keys_.at(key), event});
+}
+
+void CollectionCall::changed() {
+  STEWARD_CHECK(spec_.event.kind == Event::Kind::kNamed);
+  changed(1, spec_.event.name);
 }
 
 // --- replies

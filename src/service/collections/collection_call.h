@@ -15,22 +15,21 @@
 #include <vector>
 
 #include "service/collections/collection.h"
-#include "service/kv/command_spec.h"
+#include "service/kv/call.h"
 
 namespace steward::kv {
 
 class CollectionCall {
  public:
   // A reply that exceeds the call's budget may be incomplete, and its command has changed nothing.
-  static void read(const Keyspace& map, const Call& call, Value& reply);
-  static void write(Keyspace& map, const Call& call, Value& reply);
-  static void write_with(CollectionHandler handler, Keyspace& map, const Call& call, Value& reply);
+  static void read(CollectionHandler handler, const Keyspace& map, const Call& call, Value& reply);
+  static void write(CollectionHandler handler, Keyspace& map, const Call& call, Value& reply);
 
   const CommandSpec& spec() const { return spec_; }
   const Command& command() const { return call_.command; }
-  std::string_view name() const { return spec_.name; }
 
   void fail(std::string_view error);
+  void fail(Limit limit);
   bool goes_on() const;  // No error has occurred, and no limit is passed.
   void charge(std::uint64_t work) { draft_.charge(work); }
   // Work in proportion to the arguments is cheap, and is done even on a spent budget. This allows
@@ -63,6 +62,7 @@ class CollectionCall {
   Collection& replace(int position, KeyType type);
   // The key is stored only after this. `event` names its notification, and is a constant.
   void changed(int position, std::string_view event);
+  void changed();  // This is for the first key, with the event of the row.
 
   // --- Parts of long replies are made here, so that they are counted.
 
@@ -96,6 +96,7 @@ class CollectionCall {
   std::map<KeyType, Collection> placeholders_;  // They stand for all keys after an error.
   std::vector<Change> changes_;
   std::string error_;
+  std::optional<Limit> limit_;
   std::size_t reply_bytes_ = 0;  // a lower bound
 };
 

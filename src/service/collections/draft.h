@@ -1,5 +1,5 @@
 // The records that one command reads and changes, and the work that this costs in the units of
-// request_runner.h. Nothing reaches the store before commit(). Not thread-safe.
+// request_limits.h. Nothing reaches the store before commit(). Not thread-safe.
 #pragma once
 
 #include <cstddef>

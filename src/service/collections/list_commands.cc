@@ -1,10 +1,14 @@
 // The commands on lists, except for those that pop.
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
+#include <span>
 #include <vector>
 
 #include "service/collections/handlers.h"
+#include "service/kv/command_groups.h"
+#include "service/kv/rows.h"
 
 namespace steward::kv {
 namespace {
@@ -38,18 +42,25 @@ std::vector<std::uint64_t> find_element(const Collection& list, BytesView elemen
   return ranks;
 }
 
-}  // namespace
-
-void run_push(CollectionCall& call, Value& reply) {
-  Collection& list = call.open();
-  if (list.empty() && call.name().ends_with('x')) return set_count(reply, 0);
-  const bool at_tail = call.name().starts_with('r');
+// Returns the new length.
+std::uint64_t push_elements(CollectionCall& call, Collection& list, End end) {
   std::uint64_t size = list.size();
   for (int i = 2; i < call.words() && call.goes_on(); ++i, ++size) {
-    list.insert(at_tail ? size : 0, call.member_of(list, i));
+    list.insert(end == End::kUpper ? size : 0, call.member_of(list, i));
   }
-  call.changed(1, at_tail ? "rpush" : "lpush");
-  set_count(reply, size);
+  call.changed();
+  return size;
+}
+
+template <End kEnd>
+void run_push(CollectionCall& call, Value& reply) {
+  set_count(reply, push_elements(call, call.open(), kEnd));
+}
+
+template <End kEnd>
+void run_pushx(CollectionCall& call, Value& reply) {
+  Collection& list = call.open();
+  set_count(reply, list.empty() ? 0 : push_elements(call, list, kEnd));
 }
 
 void run_lindex(CollectionCall& call, Value& reply) {
@@ -64,7 +75,7 @@ void run_lset(CollectionCall& call, Value& reply) {
   const auto rank = rank_of_index(call.integer(2), list);
   if (!rank) return call.fail("ERR index out of range");
   list.replace(*rank, call.text(3));
-  call.changed(1, "lset");
+  call.changed();
   set_ok(reply);
 }
 
@@ -74,7 +85,7 @@ void run_linsert(CollectionCall& call, Value& reply) {
   const std::vector<std::uint64_t> pivot = find_element(list, call.text(3), {});
   if (pivot.empty()) return set_integer(reply, list.empty() ? 0 : -1);
   list.insert(pivot.front() + (is_after ? 1 : 0), call.text(4));
-  call.changed(1, "linsert");
+  call.changed();
   set_count(reply, list.size());
 }
 
@@ -95,7 +106,7 @@ void run_ltrim(CollectionCall& call, Value& reply) {
   const Ranks kept = ranks_between(start, stop, list.size());
   list.erase(Ranks{0, kept.first});
   list.erase(Ranks{kept.count, list.size() - kept.count});
-  call.changed(1, "ltrim");
+  call.changed();
 }
 
 void run_lrem(CollectionCall& call, Value& reply) {
@@ -106,7 +117,7 @@ void run_lrem(CollectionCall& call, Value& reply) {
       list, call.text(3), {.from_tail = count < 0, .most_matches = count < 0 ? 0 - bits : bits});
   if (count >= 0) std::ranges::reverse(ranks);  // Erasing shifts only the higher ranks.
   for (std::size_t i = 0; i < ranks.size() && call.goes_on(); ++i) list.erase(Ranks{ranks[i], 1});
-  if (!ranks.empty()) call.changed(1, "lrem");
+  if (!ranks.empty()) call.changed();
   set_count(reply, ranks.size());
 }
 
@@ -137,5 +148,51 @@ void run_lpos(CollectionCall& call, Value& reply) {
   Values& found = *reply.mutable_array();
   for (const std::uint64_t rank : ranks) set_count(*found.add_values(), rank);
 }
+
+}  // namespace
+
+namespace row {
+
+// clang-format off
+constexpr auto kListCommands = std::to_array<CommandSpec>({
+  {"lindex", 3, run_lindex, Feature::kCollections, kOnLists, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"1.0.0", "O(log N)", "Returns the element at an index"}},
+  {"linsert", 5, run_linsert, Feature::kCollections, kOnLists, {kWrite, kDenyOom},
+   one_key(kInserts), kShortReply, Work::kWholeCollections, event("linsert"),
+   {"2.2.0", "O(N)", "Inserts an element beside another"}},
+  {"lpos", -3, run_lpos, Feature::kCollections, kOnLists, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"6.0.6", "O(N)", "Finds the indexes of an element"}},
+  {"lpush", -3, run_push<End::kLower>, Feature::kCollections, kOnLists, {kWrite, kDenyOom, kFast},
+   one_key(kInserts), kShortReply, Work::kDescents, event("lpush"),
+   {"1.0.0", "O(M log N) for M members", "Adds elements at the head"}},
+  {"lpushx", -3, run_pushx<End::kLower>, Feature::kCollections, kOnLists, {kWrite, kDenyOom, kFast},
+   one_key(kInserts), kShortReply, Work::kDescents, event("lpush"),
+   {"2.2.0", "O(M log N) for M members", "Adds elements at the head of a list that exists"}},
+  {"lrange", 4, run_lrange, Feature::kCollections, kOnLists, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"1.0.0", "O(log N + M) for M members", "Returns a range of elements"}},
+  {"lrem", 4, run_lrem, Feature::kCollections, kOnLists, {kWrite},
+   one_key(kRemovesFrom), kShortReply, Work::kWholeCollections, event("lrem"),
+   {"1.0.0", "O(N log N)", "Removes equal elements"}},
+  {"lset", 4, run_lset, Feature::kCollections, kOnLists, {kWrite, kDenyOom},
+   one_key(kUpdates), kShortReply, Work::kDescents, event("lset"),
+   {"1.0.0", "O(log N)", "Replaces the element at an index"}},
+  {"ltrim", 4, run_ltrim, Feature::kCollections, kOnLists, {kWrite},
+   one_key(kRemovesFrom), kShortReply, Work::kDescents, event("ltrim"),
+   {"1.0.0", "O(log N)", "Keeps only a range of elements"}},
+  {"rpush", -3, run_push<End::kUpper>, Feature::kCollections, kOnLists, {kWrite, kDenyOom, kFast},
+   one_key(kInserts), kShortReply, Work::kDescents, event("rpush"),
+   {"1.0.0", "O(M log N) for M members", "Adds elements at the tail"}},
+  {"rpushx", -3, run_pushx<End::kUpper>, Feature::kCollections, kOnLists, {kWrite, kDenyOom, kFast},
+   one_key(kInserts), kShortReply, Work::kDescents, event("rpush"),
+   {"2.2.0", "O(M log N) for M members", "Adds elements at the tail of a list that exists"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> list_commands() { return row::kListCommands; }
 
 }  // namespace steward::kv

@@ -1,16 +1,20 @@
 // These commands look up, list, draw, add and remove members, most of them for several types.
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <limits>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 
 #include "common/split_mix.h"
 #include "service/collections/handlers.h"
 #include "service/collections/scores.h"
+#include "service/kv/command_groups.h"
 #include "service/kv/glob.h"
+#include "service/kv/rows.h"
 #include "service/kv/scan_options.h"
 
 namespace steward::kv {
@@ -25,11 +29,15 @@ void set_value_of(CollectionCall& call, const Member& member, Value& part) {
   call.set_bulk(part, member.value());
 }
 
-void tell_of_member(CollectionCall& call, const std::optional<Member>& member, Value& part) {
-  if (call.name() == "hstrlen") return set_count(part, member ? member->value_length() : 0);
-  if (call.name() == "hexists" || call.spec().type == KeyType::kSet) {
-    return set_count(part, member ? 1 : 0);
-  }
+void tell_length(CollectionCall& /*call*/, const std::optional<Member>& member, Value& part) {
+  set_count(part, member ? member->value_length() : 0);
+}
+
+void tell_presence(CollectionCall& /*call*/, const std::optional<Member>& member, Value& part) {
+  set_count(part, member ? 1 : 0);
+}
+
+void tell_value(CollectionCall& call, const std::optional<Member>& member, Value& part) {
   member ? set_value_of(call, *member, part) : set_null(part);
 }
 
@@ -100,34 +108,15 @@ std::uint64_t scan_members(CollectionCall& call, const Collection& collection, s
   return next;
 }
 
-}  // namespace
-
-Ranks ranks_between(std::int64_t start, std::int64_t stop, std::uint64_t size) {
-  const auto length = static_cast<std::int64_t>(size);
-  start = start < 0 ? std::max<std::int64_t>(start + length, 0) : start;
-  stop = stop < 0 ? stop + length : std::min(stop, length - 1);
-  if (start > stop) return {};
-  return {static_cast<std::uint64_t>(start), static_cast<std::uint64_t>(stop - start + 1)};
-}
-
-void add_members(CollectionCall& call, const Collection& collection, Ranks ranks, Parts parts,
-                 Values& out) {
-  if (!call.goes_on()) return;
-  collection.walk(ranks, [&](const Member& member) {
-    if (parts != Parts::kValues) call.set_bulk(*out.add_values(), member.name());
-    if (parts != Parts::kNames) set_value_of(call, member, *out.add_values());
-    return call.goes_on();
-  });
-}
-
 void run_size(CollectionCall& call, Value& reply) { set_count(reply, call.open().size()); }
 
+template <auto kTell>
 void run_lookup(CollectionCall& call, Value& reply) {
   const Collection& collection = call.open();
-  const bool is_single = call.spec().members == Members::kOne;
+  const bool is_single = call.spec().keys.members == Members::kOne;
   for (int i = 2; i < call.words() && call.goes_on(); ++i) {
     Value& part = is_single ? reply : *reply.mutable_array()->add_values();
-    tell_of_member(call, collection.find(call.member_of(collection, i)), part);
+    kTell(call, collection.find(call.member_of(collection, i)), part);
   }
 }
 
@@ -137,18 +126,17 @@ void run_remove(CollectionCall& call, Value& reply) {
   for (int i = 2; i < call.words() && call.goes_on(); ++i) {
     if (collection.erase(call.member_of(collection, i))) ++removed;
   }
-  if (removed > 0) call.changed(1, call.name());
+  if (removed > 0) call.changed();
   set_count(reply, removed);
 }
 
+template <Parts kParts>
 void run_all_members(CollectionCall& call, Value& reply) {
   const Collection& collection = call.open();
-  const auto add = [&](Parts parts, Values* out) {
-    add_members(call, collection, {0, collection.size()}, parts, *out);
-  };
-  if (call.name() == "hgetall") return add(Parts::kBoth, reply.mutable_map());
-  if (call.name() == "smembers") return add(Parts::kNames, reply.mutable_set());
-  add(call.name() == "hkeys" ? Parts::kNames : Parts::kValues, reply.mutable_array());
+  Values& out = kParts == Parts::kBoth              ? *reply.mutable_map()
+                : call.spec().type == KeyType::kSet ? *reply.mutable_set()
+                                                    : *reply.mutable_array();
+  add_members(call, collection, {0, collection.size()}, kParts, out);
 }
 
 void run_random_members(CollectionCall& call, Value& reply) {
@@ -175,18 +163,11 @@ void run_member_scan(CollectionCall& call, Value& reply) {
   ScanOptions options;
   if (!collection.empty() &&
       !parse_scan_options(call.command(), Scanned::kMembers, options, reply)) {
-    return call.fail(reply.error());
+    return options.has_long_pattern ? call.fail(Limit::kPatternTooLarge) : call.fail(reply.error());
   }
   Value& next = *reply.mutable_array()->add_values();
   Values& found = *reply.mutable_array()->add_values()->mutable_array();
   next.set_bulk(std::to_string(scan_members(call, collection, *cursor, options, found)));
-}
-
-void run_copy_collection(CollectionCall& call, Value& reply) {
-  const Collection& source = call.open(1, call.type_of(1).value());
-  call.replace(2, source.type()).copy_from(source);
-  call.changed(2, {});
-  set_count(reply, 1);
 }
 
 void run_sadd(CollectionCall& call, Value& reply) {
@@ -195,7 +176,7 @@ void run_sadd(CollectionCall& call, Value& reply) {
   for (int i = 2; i < call.words() && call.goes_on(); ++i) {
     if (set.put(call.member_of(set, i))) ++added;
   }
-  if (added > 0) call.changed(1, "sadd");
+  if (added > 0) call.changed();
   set_count(reply, added);
 }
 
@@ -221,7 +202,133 @@ void run_spop(CollectionCall& call, Value& reply) {
     call.set_bulk(has_count ? *reply.mutable_set()->add_values() : reply, set.at(*rank).name());
     set.erase(Ranks{*rank, 1});
   }
-  if (!ranks.empty()) call.changed(1, "spop");
+  if (!ranks.empty()) call.changed();
 }
+
+}  // namespace
+
+Ranks ranks_between(std::int64_t start, std::int64_t stop, std::uint64_t size) {
+  const auto length = static_cast<std::int64_t>(size);
+  start = start < 0 ? std::max<std::int64_t>(start + length, 0) : start;
+  stop = stop < 0 ? stop + length : std::min(stop, length - 1);
+  if (start > stop) return {};
+  return {static_cast<std::uint64_t>(start), static_cast<std::uint64_t>(stop - start + 1)};
+}
+
+void add_members(CollectionCall& call, const Collection& collection, Ranks ranks, Parts parts,
+                 Values& out) {
+  if (!call.goes_on()) return;
+  collection.walk(ranks, [&](const Member& member) {
+    if (parts != Parts::kValues) call.set_bulk(*out.add_values(), member.name());
+    if (parts != Parts::kNames) set_value_of(call, member, *out.add_values());
+    return call.goes_on();
+  });
+}
+
+void run_copy_collection(CollectionCall& call, Value& reply) {
+  const Collection& source = call.open(1, call.type_of(1).value());
+  call.replace(2, source.type()).copy_from(source);
+  call.changed(2, {});
+  set_count(reply, 1);
+}
+
+namespace row {
+
+// clang-format off
+constexpr auto kMemberCommands = std::to_array<CommandSpec>({
+  {"hdel", -3, run_remove, Feature::kCollections, kOnHashes, {kWrite, kFast},
+   members(kRemovesFrom, Members::kAll, Effect::kDeletes), kShortReply, Work::kDescents,
+   event("hdel"),
+   {"2.0.0", "O(M log N) for M members", "Removes fields"}},
+  {"hexists", 3, run_lookup<tell_presence>, Feature::kCollections, kOnHashes, {kReadOnly, kFast},
+   members(kInspects, Members::kOne, Effect::kReads), kShortReply, Work::kDescents, kNoEvent,
+   {"2.0.0", "O(log N)", "Tells whether a field exists"}},
+  {"hget", 3, run_lookup<tell_value>, Feature::kCollections, kOnHashes, {kReadOnly, kFast},
+   members(kReads, Members::kOne, Effect::kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.0.0", "O(log N)", "Returns the value of a field"}},
+  {"hgetall", 2, run_all_members<Parts::kBoth>, Feature::kCollections, kOnHashes, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"2.0.0", "O(N)", "Returns all fields and their values"}},
+  {"hkeys", 2, run_all_members<Parts::kNames>, Feature::kCollections, kOnHashes, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"2.0.0", "O(N)", "Returns all fields"}},
+  {"hlen", 2, run_size, Feature::kCollections, kOnHashes, {kReadOnly, kFast},
+   one_key(kInspects), kShortReply, Work::kDescents, kNoEvent,
+   {"2.0.0", "O(1)", "Counts the fields"}},
+  {"hmget", -3, run_lookup<tell_value>, Feature::kCollections, kOnHashes, {kReadOnly, kFast},
+   members(kReads, Members::kAll, Effect::kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.0.0", "O(M log N) for M members", "Returns the values of fields"}},
+  {"hrandfield", -2, run_random_members, Feature::kCollections, kOnHashes, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kRandomRead, kNoEvent,
+   {"6.2.0", "O(M log N) for M members", "Returns random fields"}},
+  {"hscan", -3, run_member_scan, Feature::kCollections, kOnHashes, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.8.0", "O(log N + M) for M members", "Returns the fields piece by piece"}},
+  {"hstrlen", 3, run_lookup<tell_length>, Feature::kCollections, kOnHashes, {kReadOnly, kFast},
+   members(kInspects, Members::kOne, Effect::kReads), kShortReply, Work::kDescents, kNoEvent,
+   {"3.2.0", "O(log N)", "Returns the length of a field's value"}},
+  {"hvals", 2, run_all_members<Parts::kValues>, Feature::kCollections, kOnHashes, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"2.0.0", "O(N)", "Returns all values"}},
+  {"sadd", -3, run_sadd, Feature::kCollections, kOnSets, {kWrite, kDenyOom, kFast},
+   members(kInserts, Members::kAll, Effect::kOverwrites), kShortReply, Work::kDescents,
+   event("sadd"),
+   {"1.0.0", "O(M log N) for M members", "Adds members"}},
+  {"scard", 2, run_size, Feature::kCollections, kOnSets, {kReadOnly, kFast},
+   one_key(kInspects), kShortReply, Work::kDescents, kNoEvent,
+   {"1.0.0", "O(1)", "Counts the members"}},
+  {"sismember", 3, run_lookup<tell_presence>, Feature::kCollections, kOnSets, {kReadOnly, kFast},
+   members(kInspects, Members::kOne, Effect::kReads), kShortReply, Work::kDescents, kNoEvent,
+   {"1.0.0", "O(log N)", "Tells whether a set has a member"}},
+  {"smembers", 2, run_all_members<Parts::kNames>, Feature::kCollections, kOnSets, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
+   {"1.0.0", "O(N)", "Returns all members"}},
+  {"smismember", -3, run_lookup<tell_presence>, Feature::kCollections, kOnSets, {kReadOnly, kFast},
+   members(kReads, Members::kAll, Effect::kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"6.2.0", "O(M log N) for M members", "Tells which of these members a set has"}},
+  {"smove", 4, run_smove, Feature::kCollections, kOnSets, {kWrite, kFast},
+   two_keys(kPops, kInserts), kLongReply, Work::kDescents, kHandlersEvent,
+   {"1.0.0", "O(log N)", "Moves a member to another set"}},
+  {"spop", -2, run_spop, Feature::kCollections, kOnSets, {kWrite, kFast},
+   one_key(kPops), kLongReply, Work::kRandomPop, event("spop"),
+   {"1.0.0", "O(M log N) for M members", "Takes random members"}},
+  {"srandmember", -2, run_random_members, Feature::kCollections, kOnSets, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kRandomRead, kNoEvent,
+   {"1.0.0", "O(M log N) for M members", "Returns random members"}},
+  {"srem", -3, run_remove, Feature::kCollections, kOnSets, {kWrite, kFast},
+   members(kRemovesFrom, Members::kAll, Effect::kDeletes), kShortReply, Work::kDescents,
+   event("srem"),
+   {"1.0.0", "O(M log N) for M members", "Removes members"}},
+  {"sscan", -3, run_member_scan, Feature::kCollections, kOnSets, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.8.0", "O(log N + M) for M members", "Returns the members piece by piece"}},
+  {"llen", 2, run_size, Feature::kCollections, kOnLists, {kReadOnly, kFast},
+   one_key(kInspects), kShortReply, Work::kDescents, kNoEvent,
+   {"1.0.0", "O(1)", "Counts the elements"}},
+  {"zcard", 2, run_size, Feature::kCollections, kOnSortedSets, {kReadOnly, kFast},
+   one_key(kInspects), kShortReply, Work::kDescents, kNoEvent,
+   {"1.2.0", "O(1)", "Counts the members"}},
+  {"zmscore", -3, run_lookup<tell_value>, Feature::kCollections, kOnSortedSets, {kReadOnly, kFast},
+   members(kReads, Members::kAll, Effect::kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"6.2.0", "O(M log N) for M members", "Returns the scores of members"}},
+  {"zrandmember", -2, run_random_members, Feature::kCollections, kOnSortedSets, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kRandomRead, kNoEvent,
+   {"6.2.0", "O(M log N) for M members", "Returns random members"}},
+  {"zrem", -3, run_remove, Feature::kCollections, kOnSortedSets, {kWrite, kFast},
+   members(kRemovesFrom, Members::kAll, Effect::kDeletes), kShortReply, Work::kDescents,
+   event("zrem"),
+   {"1.2.0", "O(M log N) for M members", "Removes members"}},
+  {"zscan", -3, run_member_scan, Feature::kCollections, kOnSortedSets, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.8.0", "O(log N + M) for M members", "Returns the members piece by piece"}},
+  {"zscore", 3, run_lookup<tell_value>, Feature::kCollections, kOnSortedSets, {kReadOnly, kFast},
+   members(kReads, Members::kOne, Effect::kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"1.2.0", "O(log N)", "Returns the score of a member"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> member_commands() { return row::kMemberCommands; }
 
 }  // namespace steward::kv

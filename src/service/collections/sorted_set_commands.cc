@@ -1,12 +1,17 @@
 // These commands set the scores of a sorted set, and work on its ranks and ranges.
 
 #include <algorithm>
+#include <array>
 #include <cmath>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "service/collections/handlers.h"
 #include "service/collections/scores.h"
+#include "service/kv/command_groups.h"
+#include "service/kv/rows.h"
+#include "service/kv/words.h"
 
 namespace steward::kv {
 namespace {
@@ -21,8 +26,7 @@ struct ZaddOptions {
   int first_score = 2;
 };
 
-ZaddOptions parse_zadd_options(CollectionCall& call) {
-  ZaddOptions options{.incr = call.name() == "zincrby"};
+ZaddOptions parse_zadd_options(CollectionCall& call, ZaddOptions options) {
   const auto takes = [&](std::string_view word, bool& option) {
     const bool is_given = call.says(options.first_score, word);
     option |= is_given;
@@ -117,11 +121,6 @@ std::pair<Collection&, Ranks> open_range(CollectionCall& call, int key, RangeBy 
   return {set, Ranks{first, end - std::min(first, end), descends}};
 }
 
-RangeBy range_in_name(std::string_view command) {
-  if (command.find("lex") != std::string_view::npos) return RangeBy::kName;
-  return command.ends_with("score") || command == "zcount" ? RangeBy::kScore : RangeBy::kRank;
-}
-
 struct RangeOptions {
   RangeBy by = RangeBy::kRank;
   bool descends = false;
@@ -130,9 +129,11 @@ struct RangeOptions {
   std::int64_t limit = -1;
 };
 
-RangeOptions parse_range_options(CollectionCall& call, int first) {
-  RangeOptions options{range_in_name(call.name()), call.name().starts_with("zrev")};
-  const bool is_general = call.name() == "zrange" || call.spec().stores();
+// Only the general commands take the kind and the direction of their range from options.
+RangeOptions parse_range_options(CollectionCall& call, int first,
+                                 const std::optional<RangeOptions>& fixed) {
+  RangeOptions options = fixed.value_or(RangeOptions());
+  const bool is_general = !fixed;
   for (int i = first; i < call.words(); ++i) {
     if (call.says(i, "withscores") && !call.spec().stores()) {
       options.with_scores = true;
@@ -166,10 +167,8 @@ Ranks within_limit(Ranks ranks, const RangeOptions& options) {
   return {ranks.first + (ranks.descends ? left - count : skipped), count, ranks.descends};
 }
 
-}  // namespace
-
-void run_zadd(CollectionCall& call, Value& reply) {
-  const ZaddOptions options = parse_zadd_options(call);
+void set_scores(CollectionCall& call, ZaddOptions implied, Value& reply) {
+  const ZaddOptions options = parse_zadd_options(call, implied);
   std::vector<std::pair<double, BytesView>> given;
   for (int i = options.first_score; i < call.words(); i += 2) {
     const auto score = parse_score(call.text(i));
@@ -194,28 +193,42 @@ void run_zadd(CollectionCall& call, Value& reply) {
   score ? call.set_score(reply, *score) : set_null(reply);
 }
 
+void run_zadd(CollectionCall& call, Value& reply) { set_scores(call, {}, reply); }
+void run_zincrby(CollectionCall& call, Value& reply) { set_scores(call, {.incr = true}, reply); }
+
+// An option can make the result depend on the old score, and INCR also reveals that score.
+void refine_zadd(const Command& command, Rules /*rules*/, Form& form) {
+  for (int i = 2; i < command.args_size() && !parse_score(command.args(i)); ++i) {
+    form.on_members = Effect::kUpdates;
+    form.of_first_key.needs.read |= lower_case(command.args(i)) == "incr";
+  }
+}
+
+template <End kFrom>
 void run_zrank(CollectionCall& call, Value& reply) {
   const Collection& set = call.open();
   const auto member = set.find(call.text(2));
   if (!member) return set_null(reply);
   const std::uint64_t rank = set.count_below(member->score(), call.text(2));
-  set_count(reply, call.name() == "zrank" ? rank : set.size() - 1 - rank);
+  set_count(reply, kFrom == End::kLower ? rank : set.size() - 1 - rank);
 }
 
+template <RangeBy kBy>
 void run_zcount(CollectionCall& call, Value& reply) {
-  set_count(reply, open_range(call, 1, range_in_name(call.name())).second.count);
+  set_count(reply, open_range(call, 1, kBy).second.count);
 }
 
+template <RangeBy kBy>
 void run_zremrange(CollectionCall& call, Value& reply) {
-  const auto [set, ranks] = open_range(call, 1, range_in_name(call.name()));
+  const auto [set, ranks] = open_range(call, 1, kBy);
   set.erase(ranks);
-  if (ranks.count > 0) call.changed(1, call.name());
+  if (ranks.count > 0) call.changed();
   set_count(reply, ranks.count);
 }
 
-void run_zrange(CollectionCall& call, Value& reply) {
+void select_range(CollectionCall& call, const std::optional<RangeOptions>& fixed, Value& reply) {
   const int key = call.spec().stores() ? 2 : 1;
-  const RangeOptions options = parse_range_options(call, key + 3);
+  const RangeOptions options = parse_range_options(call, key + 3, fixed);
   const auto [set, all] = open_range(call, key, options.by, options.descends);
   const Ranks ranks = within_limit(all, options);
   if (options.with_scores)
@@ -226,8 +239,80 @@ void run_zrange(CollectionCall& call, Value& reply) {
     target.set_score(member.name(), member.score());
     return true;
   });
-  call.changed(1, "zrangestore");
+  call.changed();
   set_count(reply, ranks.count);
 }
+
+void run_zrange(CollectionCall& call, Value& reply) { select_range(call, std::nullopt, reply); }
+
+template <RangeBy kBy, End kFrom>
+void run_fixed_range(CollectionCall& call, Value& reply) {
+  select_range(call, RangeOptions{kBy, kFrom == End::kUpper}, reply);
+}
+
+}  // namespace
+
+namespace row {
+
+// clang-format off
+constexpr auto kSortedSetCommands = std::to_array<CommandSpec>({
+  {"zadd", -4, run_zadd, Feature::kCollections, kOnSortedSets, {kWrite, kDenyOom, kFast},
+   members(kUpdates, Members::kAfterScores, Effect::kOverwrites), kShortReply, Work::kDescents,
+   kHandlersEvent,
+   {"1.2.0", "O(M log N) for M members", "Sets the scores of members"}, {.refine = refine_zadd}},
+  {"zcount", 4, run_zcount<RangeBy::kScore>, Feature::kCollections, kOnSortedSets,
+   {kReadOnly, kFast}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.0.0", "O(log N)", "Counts the members between two scores"}},
+  {"zincrby", 4, run_zincrby, Feature::kCollections, kOnSortedSets, {kWrite, kDenyOom, kFast},
+   members(kReadsAndUpdates, Members::kAfterScores, Effect::kUpdates), kLongReply, Work::kDescents,
+   kHandlersEvent,
+   {"1.2.0", "O(log N)", "Adds to the score of a member"}},
+  {"zlexcount", 4, run_zcount<RangeBy::kName>, Feature::kCollections, kOnSortedSets,
+   {kReadOnly, kFast}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.8.9", "O(log N)", "Counts the members between two names"}},
+  {"zrange", -4, run_zrange, Feature::kCollections, kOnSortedSets, {kReadOnly},
+   one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"1.2.0", "O(log N + M) for M members", "Returns a range of members"}},
+  {"zrangebylex", -4, run_fixed_range<RangeBy::kName, End::kLower>, Feature::kCollections,
+   kOnSortedSets, {kReadOnly}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.8.9", "O(log N + M) for M members", "Returns the members between two names"}},
+  {"zrangebyscore", -4, run_fixed_range<RangeBy::kScore, End::kLower>, Feature::kCollections,
+   kOnSortedSets, {kReadOnly}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"1.0.5", "O(log N + M) for M members", "Returns the members between two scores"}},
+  {"zrangestore", -5, run_zrange, Feature::kCollections, kOnSortedSets, {kWrite, kDenyOom},
+   two_keys(kStores, kReads), kShortReply, Work::kWholeCollections, event("zrangestore"),
+   {"6.2.0", "O(M log N) for M members", "Stores a range of members"}},
+  {"zrank", 3, run_zrank<End::kLower>, Feature::kCollections, kOnSortedSets, {kReadOnly, kFast},
+   one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.0.0", "O(log N)", "Counts the members below a member"}},
+  {"zremrangebylex", 4, run_zremrange<RangeBy::kName>, Feature::kCollections, kOnSortedSets,
+   {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebylex"),
+   {"2.8.9", "O(M log N) for M members", "Removes the members between two names"}},
+  {"zremrangebyrank", 4, run_zremrange<RangeBy::kRank>, Feature::kCollections, kOnSortedSets,
+   {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebyrank"),
+   {"2.0.0", "O(M log N) for M members", "Removes the members between two ranks"}},
+  {"zremrangebyscore", 4, run_zremrange<RangeBy::kScore>, Feature::kCollections, kOnSortedSets,
+   {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebyscore"),
+   {"1.2.0", "O(M log N) for M members", "Removes the members between two scores"}},
+  {"zrevrange", -4, run_fixed_range<RangeBy::kRank, End::kUpper>, Feature::kCollections,
+   kOnSortedSets, {kReadOnly}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"1.2.0", "O(log N + M) for M members", "Returns a range of members, the highest first"}},
+  {"zrevrangebylex", -4, run_fixed_range<RangeBy::kName, End::kUpper>, Feature::kCollections,
+   kOnSortedSets, {kReadOnly}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.8.9", "O(log N + M) for M members",
+    "Returns the members between two names, the highest first"}},
+  {"zrevrangebyscore", -4, run_fixed_range<RangeBy::kScore, End::kUpper>, Feature::kCollections,
+   kOnSortedSets, {kReadOnly}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.2.0", "O(log N + M) for M members",
+    "Returns the members between two scores, the highest first"}},
+  {"zrevrank", 3, run_zrank<End::kUpper>, Feature::kCollections, kOnSortedSets, {kReadOnly, kFast},
+   one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
+   {"2.0.0", "O(log N)", "Counts the members above a member"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> sorted_set_commands() { return row::kSortedSetCommands; }
 
 }  // namespace steward::kv

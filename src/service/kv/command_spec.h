@@ -1,110 +1,268 @@
-// What is known of one command, in the one row that dispatch, arity errors, COMMAND, COMMAND DOCS
-// and key extraction all read.
+// The row of a command. Permissions, prices, notifications, the graph and COMMAND all read it, so
+// none of them needs to know a command by its name. rows.h has the terms in which rows are written.
 #pragma once
 
-#include <cstddef>
+#include <array>
+#include <concepts>
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string_view>
+#include <variant>
 
-#include "common/bytes.h"
 #include "common/features.h"
-#include "common/time.h"
-#include "service/access/permit.h"
+#include "service/kv/enum_set.h"
 #include "service/kv/key_type.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::kv {
 
-class Broker;
+struct Call;
 class CollectionCall;
 class Keyspace;
-class Publisher;
-class ScriptStore;
-class Refusals;
 struct RequestTrace;
 
-// What all commands of one request share. A query has neither scripts nor a trace.
-struct Setting {
-  Rules rules;
-  UnixMs client_time = 0;  // 0 if the client has sent none
-  ScriptStore* scripts = nullptr;
-  RequestTrace* trace = nullptr;
-  bool is_replay = false;  // The provenance log executes the request again.
-  UnixMs own_time = 0;     // from own_time_of()
-  UnixMs sender_time = 0;  // TIME returns at least this.
-  Permit permit = {};
-  Refusals* refusals = nullptr;  // It is there whenever the permit can refuse.
-  const Broker* broker = nullptr;
-  Publisher* publisher = nullptr;                         // only in an update that is not a replay
-  std::span<const std::uint64_t> earlier_receivers = {};  // A replay's PUBLISH returns these.
+// The flags and the categories are those of Redis 7.0, in the order in which it shows them.
+// clang-format off
+enum class Flag : std::uint8_t {
+  kWrite, kReadOnly, kDenyOom, kAdmin, kPubSub, kNoScript, kBlocking, kLoading, kStale,
+  kSkipMonitor, kSkipSlowLog, kFast, kNoAuth, kNoMandatoryKeys, kAllowBusy, kMovableKeys};
+inline constexpr auto kFlagNames = std::to_array<std::string_view>({
+  "write", "readonly", "denyoom", "admin", "pubsub", "noscript", "blocking", "loading", "stale",
+  "skip_monitor", "skip_slowlog", "fast", "no_auth", "no_mandatory_keys", "allow_busy",
+  "movablekeys"});
+
+enum class Category : std::uint8_t {
+  kKeyspace, kRead, kWrite, kSet, kSortedSet, kList, kHash, kString, kBitmap, kHyperLogLog, kGeo,
+  kStream, kPubSub, kAdmin, kFast, kSlow, kBlocking, kDangerous, kConnection, kTransaction,
+  kScripting};
+inline constexpr auto kCategories = std::to_array<std::string_view>({
+  "keyspace", "read", "write", "set", "sortedset", "list", "hash", "string", "bitmap",
+  "hyperloglog", "geo", "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous",
+  "connection", "transaction", "scripting"});
+// clang-format on
+
+using Flags = EnumSet<Flag>;
+using Categories = EnumSet<Category>;
+
+// A group of COMMAND DOCS, with the categories that do not follow from a command's flags.
+struct Subject {
+  std::string_view group;
+  Categories categories;
+  KeyType type = KeyType::kString;
+
+  constexpr Subject operator+(Category further) const {
+    Subject sum = *this;
+    sum.categories.add(further);
+    return sum;
+  }
 };
 
-// One command to run and the bytes its reply may have. A handler whose reply could grow without
-// bound stops soon after the budget is passed, or says kReplyTooLarge before it copies anything.
-struct Call {
-  const Command& command;
-  std::size_t reply_budget;
-  std::uint64_t& work;          // of the request so far; searches and metered commands add theirs
-  std::uint64_t search_budget;  // KEYS says kSearchTooLong rather than cost more
-  const Setting& setting;
-  std::uint64_t ordinal = 0;            // It varies the random choices within a request.
-  std::uint64_t collection_budget = 0;  // Beyond it, a command says kTooManyMembers.
-  bool is_in_script = false;
-  std::uint64_t memory_reserve = 0;  // A collection may grow so many bytes beyond maxmemory.
+// What a command does to a key or a member.
+enum class Effect : std::uint8_t {
+  kReads,
+  kUpdates,     // What it leaves behind depends on what was there.
+  kOverwrites,  // It leaves the same behind, whatever was there.
+  kDeletes,     // Its reply tells at most whether something was there.
+  kTakes,       // It deletes, and replies with what was there.
 };
-using ReadHandler = void (*)(const Keyspace&, const Call&, Value& reply);
-using WriteHandler = void (*)(Keyspace&, const Call&, Value& reply);
 
-using CollectionHandler = void (*)(CollectionCall&, Value& reply);
+constexpr bool is_blind(Effect effect) {
+  return effect == Effect::kOverwrites || effect == Effect::kDeletes;
+}
+
+// The permissions that a key needs. With neither, any pattern that matches is enough.
+struct KeyUse {
+  bool read = false;
+  bool write = false;
+};
+
+// The reply that shows that a conditional write has only read.
+enum class Declines : std::uint8_t { kNever, kWithZero, kWithNull, kWithValue };
+
+// The upper end is the tail of a list, or the highest score.
+enum class End : std::uint8_t { kLower, kUpper };
+
+struct Use {
+  Effect effect = Effect::kReads;
+  KeyUse needs = {};
+  std::string_view shown = {};  // COMMAND prints these words, and nothing depends on them.
+  Declines declines = Declines::kNever;
+  std::optional<End> end = {};  // A pop has none if an argument chooses it.
+};
+
+// What a command works on.
+enum class Target : std::uint8_t {
+  kKeys,
+  kAlternativeKeys,  // The reader's next write depends on only one of its keys.
+  kAllKeys,
+  kKeysOfScript,    // Only the execution shows which keys it touches, whichever it declares.
+  kVersionsOfKeys,  // It names keys, but neither reads nor writes their values.
+  kChannel,         // Its first argument names the channel.
+  kClock,
+  kNoData,
+};
 
 // Which arguments are members, in a command that touches only the members that it names.
 enum class Members : std::uint8_t { kUnnamed, kOne, kAll, kBeforeValues, kAfterScores };
 
-struct CommandSpec {
-  std::string_view name = {};        // lower case; "client|id" for a subcommand
-  int arity = 0;                     // counts the name; negative means at least that many
-  std::string_view flags = {};       // separated by blanks, in Redis' words
-  std::string_view categories = {};  // likewise: the access categories, without their "@"
-  int first_key = 0;                 // position of the first key, 0 when none is fixed
-  int last_key = 0;                  // negative counts from the end
-  int key_step = 0;
-  std::string_view key_access = {};  // of the keys, in Redis' words: "RO access"
-  std::string_view group = {};
-  std::string_view since = {};
-  std::string_view summary = {};
-  std::string_view complexity = {};
-  bool searches = false;       // its work is in proportion to neither request nor reply
-  ReadHandler read = nullptr;  // both null: the gateway answers the command itself
-  WriteHandler write = nullptr;
-  std::optional<Feature> feature = {};       // without which the command is unknown
-  bool is_metered = false;                   // a short request can cause much work
-  bool has_no_data = false;                  // it neither reads nor writes a key
-  std::size_t reply_bytes_per_argument = 0;  // beyond a short reply and the values of its keys
-  std::string_view subcommands = {};         // that its one handler knows, separated by blanks
+struct Keys {
+  Target target;
+  int first = 0;  // It is 0 if no key has a fixed position.
+  int last = 0;   // A negative position counts from the end.
+  int step = 0;
+  int count_at = 0;  // The argument at this position says how many further keys follow it.
+  Use of_first = {};
+  Use of_others = {};
+  Members members = Members::kUnnamed;
+  Effect on_members = Effect::kReads;
+};
+
+struct ReplySize {
+  enum class Kind : std::uint8_t { kShort, kValueOfEachKey, kUnbounded };
+  Kind kind;
+  std::uint16_t bytes_per_argument = 0;  // They come on top of a short reply.
+};
+
+// The kind of work decides on which budget a command draws, and how a gateway weighs it.
+enum class Work : std::uint8_t {
+  kPlain,    // It is in proportion to the request and the reply.
+  kAppend,   // It also rewrites the end of a value, which may become too long.
+  kFlush,    // It drops all keys.
+  kMetered,  // A short request can cause much work, which the handler counts.
+  kSearchOfChannels,
+  kSearchOfSomeKeys,
+  kSearchOfAllKeys,
+  // The others are for collections.
+  kDescents,          // One descent for each argument is allowed even on a spent budget.
+  kRandomRead,        // It descends to random members, so the history omits it.
+  kRandomPop,         // It takes random members, and so changes the choices of the next one.
+  kWholeCollections,  // All its work draws on the budget.
+};
+
+// The keyspace notification. Deleting a key and setting a deadline announce themselves.
+struct Event {
+  enum class Kind : std::uint8_t { kNone, kNamed, kChosenByHandler, kPersist, kCopy, kRename };
+  Kind kind;
+  std::string_view name = {};
+};
+
+// COMMAND DOCS prints these texts, and nothing depends on them.
+struct Help {
+  constexpr Help(std::string_view version, std::string_view cost, std::string_view sentence)
+      : since(version), complexity(cost), summary(sentence) {}
+
+  std::string_view since;
+  std::string_view complexity;
+  std::string_view summary;
+};
+
+// The facts that can depend on a command's arguments. They begin as its row states them.
+struct Form {
+  Use of_first_key;
+  Effect on_members = Effect::kReads;
+  ReplySize reply = {ReplySize::Kind::kShort};
+  bool is_newer = false;  // The first cluster version lacks the command, or one of these options.
+  bool affects_all_keys = false;          // It needs the permission to write every key.
+  std::string_view searched_prefix = {};  // Every key that a search can return begins with it.
+};
+
+// These are called only with a number of arguments that the row accepts.
+using Refiner = void (*)(const Command&, Rules, Form&);
+using ReadHandler = void (*)(const Keyspace&, const Call&, Value& reply);
+using WriteHandler = void (*)(Keyspace&, const Call&, Value& reply);
+using CollectionHandler = void (*)(CollectionCall&, Value& reply);
+struct AnsweredByGateway {};
+using Handler = std::variant<ReadHandler, WriteHandler, CollectionHandler, AnsweredByGateway>;
+
+// A fact that a row has to spell out, because it cannot be made from empty braces.
+template <class Fact>
+struct Stated {
+  template <std::convertible_to<Fact> From>
+  constexpr Stated(From from) : fact(from) {}
+
+  Fact fact;
+};
+
+// Only a few commands have any of these.
+struct Extras {
+  Refiner refine = nullptr;
+  void (*rewrite_for_history)(Command&, const RequestTrace&) = nullptr;
+  std::string_view subcommands = {};  // One handler knows them all. Blanks separate them.
   // Only a gateway sends such a command, in place of this one of Redis, whose permission it needs.
   std::string_view stands_for = {};
+};
 
-  // The rest describes commands on collections.
-  CollectionHandler on_collections = nullptr;  // `read` or `write` calls it.
-  KeyType type = KeyType::kString;
-  int key_count_at = 0;  // The argument at this position says how many further keys follow it.
-  Members members = Members::kUnnamed;
-  bool takes_whole = false;        // It walks through whole collections.
-  bool blocks = false;             // A gateway waits while the reply is a null or a null array.
-  bool replies_at_length = false;  // Its reply may hold members or values.
-
-  bool has_keys() const { return first_key != 0 || key_count_at != 0; }
-  // It replaces its first key, and only reads the others.
-  bool stores() const { return on_collections != nullptr && name.ends_with("store"); }
-  // It takes a member from its first key, and adds it to the second.
-  bool moves() const { return on_collections != nullptr && last_key == 2 && !stores(); }
-  bool runs_script() const { return name == "eval" || name == "evalsha"; }
-
-  bool accepts(int argument_count) const {
-    return arity >= 0 ? argument_count == arity : argument_count >= -arity;
+struct CommandSpec : Extras {
+  // A wrong fact can only be corrected under a new cluster version, so none has a default.
+  constexpr CommandSpec(std::string_view its_name, Stated<int> its_arity, Stated<Handler> run,
+                        Stated<std::optional<Feature>> since, Stated<Subject> subject,
+                        Flags its_flags, Stated<Keys> its_keys, Stated<ReplySize> its_reply,
+                        Stated<Work> its_work, Stated<Event> its_event, Help its_help,
+                        Extras extras = {})
+      : Extras(extras),
+        name(its_name),
+        arity(its_arity.fact),
+        handler(run.fact),
+        feature(since.fact),
+        group(subject.fact.group),
+        type(subject.fact.type),
+        categories(subject.fact.categories),
+        flags(its_flags),
+        keys(its_keys.fact),
+        reply(its_reply.fact),
+        work(its_work.fact),
+        event(its_event.fact),
+        help(its_help) {
+    if (keys.count_at != 0) flags.add(Flag::kMovableKeys);
+    if (flags.has(Flag::kWrite)) categories.add(Category::kWrite);
+    if (flags.has(Flag::kReadOnly)) categories.add(Category::kRead);
+    if (flags.has(Flag::kBlocking)) categories.add(Category::kBlocking);
+    if (flags.has(Flag::kAdmin)) categories.add(Category::kAdmin);
+    if (flags.has(Flag::kAdmin)) categories.add(Category::kDangerous);
+    categories.add(flags.has(Flag::kFast) ? Category::kFast : Category::kSlow);
   }
+
+  bool accepts(int words) const { return arity >= 0 ? words == arity : words >= -arity; }
+  // Scripts, WATCH and PUBLISH also change the state, although Redis does not flag them.
+  bool writes() const {
+    return flags.has(Flag::kWrite) || std::holds_alternative<WriteHandler>(handler);
+  }
+  // A gateway then waits while the reply is a null or a null array.
+  bool blocks() const { return flags.has(Flag::kBlocking); }
+
+  bool is_on(Target target) const { return keys.target == target; }
+  bool runs_script() const { return is_on(Target::kKeysOfScript); }
+  bool uses_values() const { return is_on(Target::kKeys) || is_on(Target::kAlternativeKeys); }
+  bool has_keys() const { return uses_values() || is_on(Target::kVersionsOfKeys); }
+  bool names_members() const { return keys.members != Members::kUnnamed; }
+
+  bool is_on_collections() const { return std::holds_alternative<CollectionHandler>(handler); }
+  // It replaces its first key, and only reads the others.
+  bool stores() const {
+    return is_on_collections() && writes() && keys.of_others.effect == Effect::kReads;
+  }
+  // It takes a member from its first key, and adds it to the second.
+  bool moves() const { return is_on_collections() && keys.last == 2 && !stores(); }
+
+  bool is_metered() const { return work == Work::kMetered || is_on_collections(); }
+  bool searches_keys() const {
+    return work == Work::kSearchOfSomeKeys || work == Work::kSearchOfAllKeys;
+  }
+  bool searches() const { return searches_keys() || work == Work::kSearchOfChannels; }
+
+  std::string_view name;  // It is in lower case, and like "client|id" for a subcommand.
+  int arity;              // It counts the name. A negative one means at least so many.
+  Handler handler;
+  std::optional<Feature> feature;  // Without it the command is unknown.
+  std::string_view group;
+  KeyType type;
+  Categories categories;
+  Flags flags;
+  Keys keys;
+  ReplySize reply;
+  Work work;
+  Event event;
+  Help help;
 };
 
 }  // namespace steward::kv

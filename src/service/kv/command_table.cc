@@ -6,9 +6,6 @@
 #include <vector>
 
 #include "service/kv/command_groups.h"
-#include "service/kv/reply.h"
-#include "service/kv/set_options.h"
-#include "wire/limits.h"
 
 namespace steward::kv {
 namespace {
@@ -19,8 +16,9 @@ const std::vector<CommandSpec>& all_rows() {
   static const std::vector<CommandSpec> rows = [] {
     std::vector<CommandSpec> all;
     for (const auto group :
-         {collection_commands(), expiry_commands(), key_commands(), message_commands(),
-          number_commands(), script_commands(), search_commands(), string_commands()}) {
+         {algebra_commands(), expiry_commands(), hash_commands(), key_commands(), list_commands(),
+          member_commands(), message_commands(), number_commands(), pop_commands(),
+          script_commands(), search_commands(), sorted_set_commands(), string_commands()}) {
       all.insert(all.end(), group.begin(), group.end());
     }
     std::ranges::sort(all, {}, [](const CommandSpec& spec) {
@@ -33,22 +31,7 @@ const std::vector<CommandSpec>& all_rows() {
 
 }  // namespace
 
-std::string quotable(std::string_view text, std::size_t max) {
-  std::string quoted(text.substr(0, std::min(max, text.find('\0'))));
-  std::replace(quoted.begin(), quoted.end(), '\r', ' ');
-  std::replace(quoted.begin(), quoted.end(), '\n', ' ');
-  return quoted;
-}
-
 std::span<const CommandSpec> commands() { return all_rows(); }
-
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return lower;
-}
 
 const CommandSpec* find_command(std::string_view name) {
   // Names are letters only, whose cases differ in one bit.
@@ -67,52 +50,17 @@ const CommandSpec* find_command(std::string_view name) {
   return nullptr;
 }
 
-std::string unknown_command_error(const Command& command) {
-  constexpr std::size_t kQuoted = 128;
-  std::string quoted;
-  for (int i = 1; i < command.args_size() && quoted.size() < kQuoted; ++i) {
-    quoted += "'" + quotable(command.args(i), kQuoted - quoted.size()) + "' ";
-  }
-  const std::string name = command.args_size() == 0 ? "" : quotable(command.args(0), kQuoted);
-  return "unknown command '" + name + "', with args beginning with: " + quoted;
+CheckedCommand check(const Command& command, Rules rules) {
+  const CommandSpec* spec = command.args().empty() ? nullptr : find_command(command.args(0));
+  return CheckedCommand::check(spec, command, rules);
 }
 
-std::string arity_error(const CommandSpec& spec) {
-  return "wrong number of arguments for '" + std::string(spec.name) + "' command";
-}
-
-std::optional<std::string> check_call(const Command& command, Rules rules) {
-  const CommandSpec* spec = command.args_size() == 0 ? nullptr : find_command(command.args(0));
-  if (spec == nullptr || (spec->feature && !rules.has(*spec->feature))) {
-    return "ERR " + unknown_command_error(command);
-  }
-  if (!spec->accepts(command.args_size())) return "ERR " + arity_error(*spec);
-  bool keys_fit = true;
-  for_each_key(*spec, command,
-               [&](const Bytes& key) { keys_fit &= key.size() <= limits::kMaxKeyBytes; });
-  if (!keys_fit) return std::string(kKeyTooLarge);
-  for (const Bytes& argument : command.args()) {
-    if (argument.size() > limits::kMaxValueBytes) return std::string(kValueTooLarge);
-  }
-  return std::nullopt;
-}
-
-bool is_of_newer_rules(const CommandSpec& spec, const Command& command) {
-  if (spec.name != "set" || command.args_size() <= 3) return spec.feature.has_value();
-  return !parse_set_options(command, Rules::oldest()) &&
-         parse_set_options(command, Rules::newest());
-}
-
-int declared_keys(const Command& command, int position) {
-  const std::int64_t count = parse_integer(command.args(position)).value_or(0);
-  return count >= 0 && count < command.args_size() - position ? static_cast<int>(count) : 0;
-}
-
-bool returns_values(const CommandSpec& spec, const Command& command) {
-  if (spec.name != "set") return spec.name.starts_with("get") || spec.name == "mget";
-  return std::any_of(command.args().begin() + 3, command.args().end(), [](const Bytes& option) {
-    return option.size() == 3 && lower_case(option) == "get";
-  });
+CheckedRequest check(const Request& request, Rules rules) {
+  CheckedRequest checked{request, rules, {}};
+  checked.commands.reserve(static_cast<std::size_t>(request.commands_size()));
+  for (const Command& command : request.commands())
+    checked.commands.push_back(check(command, rules));
+  return checked;
 }
 
 }  // namespace steward::kv

@@ -8,20 +8,20 @@
 #include <string>
 
 #include "service/kv/command_groups.h"
-#include "service/kv/command_table.h"
+#include "service/kv/rows.h"
 #include "service/kv/set_options.h"
 #include "service/kv/storing.h"
+#include "service/kv/words.h"
 
 namespace steward::kv {
 namespace {
 
 constexpr std::size_t kLongestQuotedOption = 64;
 
-// The command's name gives the unit: "p…" is milliseconds, and "…at" or "…time" counts from 1970.
-TimeUnit unit_of_command(const Call& call) {
-  const std::string name = lower_case(call.command.args(0));
-  return {name.starts_with('p') ? 1 : 1000, !name.ends_with("at") && !name.ends_with("time")};
-}
+constexpr TimeUnit kSeconds{.ms = 1000, .is_relative = true};
+constexpr TimeUnit kMilliseconds{.ms = 1, .is_relative = true};
+constexpr TimeUnit kUnixSeconds{.ms = 1000, .is_relative = false};
+constexpr TimeUnit kUnixMilliseconds{.ms = 1, .is_relative = false};
 
 struct ExpireConditions {
   bool nx = false;
@@ -56,11 +56,11 @@ std::optional<ExpireConditions> parse_conditions(const Command& command, Value& 
   return reply.has_error() ? std::nullopt : std::optional(only);
 }
 
+template <TimeUnit kUnit>
 void run_expire(Keyspace& map, const Call& call, Value& reply) {
   const auto conditions = parse_conditions(call.command, reply);
   if (!conditions) return;
-  const auto deadline =
-      parse_deadline(map, call, call.command.args(2), unit_of_command(call), Times::kAny, reply);
+  const auto deadline = parse_deadline(map, call, call.command.args(2), kUnit, Times::kAny, reply);
   if (!deadline) return;
   const bool sets =
       map.length(key_of(call)) && conditions->hold(map.deadline(key_of(call)), *deadline);
@@ -69,23 +69,24 @@ void run_expire(Keyspace& map, const Call& call, Value& reply) {
 }
 
 // Only a request that does not heed its own time finds an overdue key. Its time to live is 0.
+template <TimeUnit kUnit>
 void run_ttl(const Keyspace& map, const Call& call, Value& reply) {
   if (!map.length(key_of(call))) return set_integer(reply, -2);
   const auto deadline = map.deadline(key_of(call));
   if (!deadline) return set_integer(reply, -1);
-  const TimeUnit unit = unit_of_command(call);
-  UnixMs left = *deadline - std::min(*deadline, unit.is_relative ? time_of(map, call) : 0);
+  UnixMs left = *deadline - std::min(*deadline, kUnit.is_relative ? time_of(map, call) : 0);
   // Agreed time can stand at a deadline that the client's time has not reached.
   const bool is_in_time = call.setting.client_time < *deadline;
   if (left == 0 && is_in_time && call.setting.rules.has(Feature::kOwnTime)) left = 1;
-  const auto ms = static_cast<UnixMs>(unit.ms);
+  const auto ms = static_cast<UnixMs>(kUnit.ms);
   set_integer(reply, static_cast<std::int64_t>((left + ms / 2) / ms));
 }
 
+template <TimeUnit kUnit>
 void run_setex(Keyspace& map, const Call& call, Value& reply) {
-  const auto deadline = parse_deadline(map, call, call.command.args(2), unit_of_command(call),
-                                       Times::kPositive, reply);
-  if (!deadline || !store(map, key_of(call), call.command.args(3), reply)) return;
+  const auto deadline =
+      parse_deadline(map, call, call.command.args(2), kUnit, Times::kPositive, reply);
+  if (!deadline || !store(map, call, call.command.args(3), reply)) return;
   expire_at(map, call, *deadline);
   set_ok(reply);
 }
@@ -117,154 +118,56 @@ void run_time(const Keyspace& map, const Call& call, Value& reply) {
   reply.mutable_array()->add_values()->set_bulk(std::to_string(now % 1000 * 1000));
 }
 
-constexpr auto kExpiryCommands = std::to_array<CommandSpec>({
-    one_key({.name = "expire",
-             .arity = -3,
-             .flags = "write fast",
-             .categories = "keyspace write fast",
-             .key_access = "RW update",
-             .group = "generic",
-             .since = "1.0.0",
-             .summary = "Sets a key's time to live in seconds",
-             .complexity = "O(log N)",
-             .write = run_expire,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "expireat",
-             .arity = -3,
-             .flags = "write fast",
-             .categories = "keyspace write fast",
-             .key_access = "RW update",
-             .group = "generic",
-             .since = "1.2.0",
-             .summary = "Sets a key's deadline in Unix seconds",
-             .complexity = "O(log N)",
-             .write = run_expire,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "expiretime",
-             .arity = 2,
-             .flags = "readonly fast",
-             .categories = "keyspace read fast",
-             .key_access = "RO access",
-             .group = "generic",
-             .since = "7.0.0",
-             .summary = "Returns a key's deadline in Unix seconds",
-             .complexity = "O(log N)",
-             .read = run_ttl,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "getex",
-             .arity = -2,
-             .flags = "write fast",
-             .categories = "write string fast",
-             .key_access = "RW access update",
-             .group = "string",
-             .since = "6.2.0",
-             .summary = "Returns a value, and sets or removes its deadline",
-             .complexity = "O(log N)",
-             .write = run_getex,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "persist",
-             .arity = 2,
-             .flags = "write fast",
-             .categories = "keyspace write fast",
-             .key_access = "RW update",
-             .group = "generic",
-             .since = "2.2.0",
-             .summary = "Removes a key's deadline",
-             .complexity = "O(log N)",
-             .write = run_persist,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "pexpire",
-             .arity = -3,
-             .flags = "write fast",
-             .categories = "keyspace write fast",
-             .key_access = "RW update",
-             .group = "generic",
-             .since = "2.6.0",
-             .summary = "Sets a key's time to live in milliseconds",
-             .complexity = "O(log N)",
-             .write = run_expire,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "pexpireat",
-             .arity = -3,
-             .flags = "write fast",
-             .categories = "keyspace write fast",
-             .key_access = "RW update",
-             .group = "generic",
-             .since = "2.6.0",
-             .summary = "Sets a key's deadline in Unix milliseconds",
-             .complexity = "O(log N)",
-             .write = run_expire,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "pexpiretime",
-             .arity = 2,
-             .flags = "readonly fast",
-             .categories = "keyspace read fast",
-             .key_access = "RO access",
-             .group = "generic",
-             .since = "7.0.0",
-             .summary = "Returns a key's deadline in Unix milliseconds",
-             .complexity = "O(log N)",
-             .read = run_ttl,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "psetex",
-             .arity = 4,
-             .flags = "write denyoom",
-             .categories = "write string slow",
-             .key_access = "OW update",
-             .group = "string",
-             .since = "2.6.0",
-             .summary = "Sets a value with a time to live in milliseconds",
-             .complexity = "O(log N)",
-             .write = run_setex,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "pttl",
-             .arity = 2,
-             .flags = "readonly fast",
-             .categories = "keyspace read fast",
-             .key_access = "RO access",
-             .group = "generic",
-             .since = "2.6.0",
-             .summary = "Returns a key's time to live in milliseconds",
-             .complexity = "O(log N)",
-             .read = run_ttl,
-             .feature = Feature::kExpiry}),
-    one_key({.name = "setex",
-             .arity = 4,
-             .flags = "write denyoom",
-             .categories = "write string slow",
-             .key_access = "OW update",
-             .group = "string",
-             .since = "2.0.0",
-             .summary = "Sets a value with a time to live in seconds",
-             .complexity = "O(log N)",
-             .write = run_setex,
-             .feature = Feature::kExpiry}),
-    {.name = "time",
-     .arity = 1,
-     .flags = "loading stale fast",
-     .categories = "fast",
-     .group = "server",
-     .since = "2.6.0",
-     .summary = "Returns the time from which deadlines count",
-     .complexity = "O(1)",
-     .read = run_time,
-     .feature = Feature::kExpiry,
-     .has_no_data = true},
-    one_key({.name = "ttl",
-             .arity = 2,
-             .flags = "readonly fast",
-             .categories = "keyspace read fast",
-             .key_access = "RO access",
-             .group = "generic",
-             .since = "1.0.0",
-             .summary = "Returns a key's time to live in seconds",
-             .complexity = "O(log N)",
-             .read = run_ttl,
-             .feature = Feature::kExpiry}),
-});
-
 }  // namespace
 
-std::span<const CommandSpec> expiry_commands() { return kExpiryCommands; }
+namespace row {
+
+// clang-format off
+constexpr auto kExpiryCommands = std::to_array<CommandSpec>({
+  {"expire", -3, run_expire<kSeconds>, Feature::kExpiry, kOnKeys, {kWrite, kFast},
+   one_key(kUpdates), kShortReply, Work::kPlain, kNoEvent,
+   {"1.0.0", "O(log N)", "Sets a key's time to live in seconds"}},
+  {"expireat", -3, run_expire<kUnixSeconds>, Feature::kExpiry, kOnKeys, {kWrite, kFast},
+   one_key(kUpdates), kShortReply, Work::kPlain, kNoEvent,
+   {"1.2.0", "O(log N)", "Sets a key's deadline in Unix seconds"}},
+  {"expiretime", 2, run_ttl<kUnixSeconds>, Feature::kExpiry, kOnKeys, {kReadOnly, kFast},
+   one_key(kReads), kShortReply, Work::kPlain, kNoEvent,
+   {"7.0.0", "O(log N)", "Returns a key's deadline in Unix seconds"}},
+  {"getex", -2, run_getex, Feature::kExpiry, kOnStrings, {kWrite, kFast},
+   one_key(kReadsAndUpdates), kValuesReply, Work::kPlain, kPersistEvent,
+   {"6.2.0", "O(log N)", "Returns a value, and sets or removes its deadline"}},
+  {"persist", 2, run_persist, Feature::kExpiry, kOnKeys, {kWrite, kFast},
+   one_key(kUpdates), kShortReply, Work::kPlain, kPersistEvent,
+   {"2.2.0", "O(log N)", "Removes a key's deadline"}},
+  {"pexpire", -3, run_expire<kMilliseconds>, Feature::kExpiry, kOnKeys, {kWrite, kFast},
+   one_key(kUpdates), kShortReply, Work::kPlain, kNoEvent,
+   {"2.6.0", "O(log N)", "Sets a key's time to live in milliseconds"}},
+  {"pexpireat", -3, run_expire<kUnixMilliseconds>, Feature::kExpiry, kOnKeys, {kWrite, kFast},
+   one_key(kUpdates), kShortReply, Work::kPlain, kNoEvent,
+   {"2.6.0", "O(log N)", "Sets a key's deadline in Unix milliseconds"}},
+  {"pexpiretime", 2, run_ttl<kUnixMilliseconds>, Feature::kExpiry, kOnKeys, {kReadOnly, kFast},
+   one_key(kReads), kShortReply, Work::kPlain, kNoEvent,
+   {"7.0.0", "O(log N)", "Returns a key's deadline in Unix milliseconds"}},
+  {"psetex", 4, run_setex<kMilliseconds>, Feature::kExpiry, kOnStrings, {kWrite, kDenyOom},
+   one_key(kOverwrites), kShortReply, Work::kPlain, event("set"),
+   {"2.6.0", "O(log N)", "Sets a value with a time to live in milliseconds"}},
+  {"pttl", 2, run_ttl<kMilliseconds>, Feature::kExpiry, kOnKeys, {kReadOnly, kFast},
+   one_key(kReads), kShortReply, Work::kPlain, kNoEvent,
+   {"2.6.0", "O(log N)", "Returns a key's time to live in milliseconds"}},
+  {"setex", 4, run_setex<kSeconds>, Feature::kExpiry, kOnStrings, {kWrite, kDenyOom},
+   one_key(kOverwrites), kShortReply, Work::kPlain, event("set"),
+   {"2.0.0", "O(log N)", "Sets a value with a time to live in seconds"}},
+  {"time", 1, run_time, Feature::kExpiry, kOnServer, {kLoading, kStale, kFast},
+   on(Target::kClock), kShortReply, Work::kPlain, kNoEvent,
+   {"2.6.0", "O(1)", "Returns the time from which deadlines count"}},
+  {"ttl", 2, run_ttl<kSeconds>, Feature::kExpiry, kOnKeys, {kReadOnly, kFast},
+   one_key(kReads), kShortReply, Work::kPlain, kNoEvent,
+   {"1.0.0", "O(log N)", "Returns a key's time to live in seconds"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> expiry_commands() { return row::kExpiryCommands; }
 
 }  // namespace steward::kv

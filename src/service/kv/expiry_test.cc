@@ -303,7 +303,7 @@ TEST_F(TimedStore, AScriptNeverSeesAPartOfAReply) {
 TEST_F(TimedStore, NoWriteRepliesWithMoreThanOneValue) {
   allow("all");
   for (const CommandSpec& spec : commands()) {
-    if (!spec.feature || spec.write == nullptr) continue;
+    if (!spec.feature || !spec.writes()) continue;
     for (const char* first : {"exists", "load"}) {
       Words words(200'000);
       words[0] = spec.name;

@@ -8,9 +8,10 @@
 
 #include "service/collections/handlers.h"
 #include "service/kv/command_groups.h"
-#include "service/kv/command_table.h"
+#include "service/kv/rows.h"
 #include "service/kv/storing.h"
 #include "service/kv/watch.h"
+#include "service/kv/words.h"
 
 namespace steward::kv {
 namespace {
@@ -25,7 +26,7 @@ bool copy_key(Keyspace& map, const Call& call, Value& reply) {
   if (const KeyType type = map.stored_type(key_of(call)); type != KeyType::kString) {
     map.put_collection(target, type, value, OldNodes::kDiscard);
   } else if (!map.put({&pair, 1})) {
-    return set_error(reply, kPageFull), false;
+    return call.meet(Limit::kPageFull, reply), false;
   }
   map.set_deadline(target, map.deadline(key_of(call)));
   return true;
@@ -85,13 +86,16 @@ void run_watch(Keyspace& map, const Call& call, Value& reply) {
   }
 }
 
+enum class IfPresent : std::uint8_t { kReplace, kDecline };
+
+template <IfPresent kTarget>
 void run_rename(Keyspace& map, const Call& call, Value& reply) {
   const Bytes& target = call.command.args(2);
-  const bool only_new = lower_case(call.command.args(0)) == "renamenx";
+  const bool only_new = kTarget == IfPresent::kDecline;
   if (!map.length(key_of(call))) return set_error(reply, "ERR no such key");
   if (only_new && map.length(target)) return set_integer(reply, 0);
   if (target != key_of(call)) {
-    if (!has_room_for_copy(map, call, false)) return set_error(reply, kOutOfMemory);
+    if (!has_room_for_copy(map, call, false)) return call.meet(Limit::kOutOfMemory, reply);
     if (!copy_key(map, call, reply)) return;
     map.erase(key_of(call), OldNodes::kKeep);
   }
@@ -107,11 +111,11 @@ void run_copy(Keyspace& map, const Call& call, Value& reply) {
   }
   if (!map.length(key_of(call)) || (!replaces && map.length(target))) return set_integer(reply, 0);
   if (map.is_collection(key_of(call))) {
-    CollectionCall::write_with(run_copy_collection, map, call, reply);
+    CollectionCall::write(run_copy_collection, map, call, reply);
     if (!reply.has_error()) map.set_deadline(target, map.deadline(key_of(call)));
     return;
   }
-  if (!has_room_for_copy(map, call, true)) return set_error(reply, kOutOfMemory);
+  if (!has_room_for_copy(map, call, true)) return call.meet(Limit::kOutOfMemory, reply);
   if (copy_key(map, call, reply)) set_integer(reply, 1);
 }
 
@@ -133,142 +137,58 @@ void run_flushall(Keyspace& map, const Call& call, Value& reply) {
   set_ok(reply);
 }
 
-constexpr auto kKeyCommands = std::to_array<CommandSpec>({
-    {.name = "copy",
-     .arity = -3,
-     .flags = "write denyoom",
-     .categories = "keyspace write slow",
-     .first_key = 1,
-     .last_key = 2,
-     .key_step = 1,
-     .key_access = "RW access update",
-     .group = "generic",
-     .since = "6.2.0",
-     .summary = "Copies a value and its deadline to another key",
-     .complexity = "O(N) in the length of the value",
-     .write = run_copy,
-     .feature = Feature::kMoreKeyCommands,
-     .is_metered = true},
-    {.name = "dbsize",
-     .arity = 1,
-     .flags = "readonly fast",
-     .categories = "keyspace read fast",
-     .group = "server",
-     .since = "1.0.0",
-     .summary = "Counts the keys",
-     .complexity = "O(1)",
-     .read = run_dbsize},
-    many_keys({.name = "del",
-               .arity = -2,
-               .flags = "write",
-               .categories = "keyspace write slow",
-               .key_access = "RM delete",
-               .group = "generic",
-               .since = "1.0.0",
-               .summary = "Deletes keys",
-               .complexity = "O(M log N) for M keys",
-               .write = run_del},
-              1),
-    many_keys({.name = "exists",
-               .arity = -2,
-               .flags = "readonly fast",
-               .categories = "keyspace read fast",
-               .key_access = "RO",
-               .group = "generic",
-               .since = "1.0.0",
-               .summary = "Counts how many of the given keys exist",
-               .complexity = "O(M log N) for M keys",
-               .read = run_exists},
-              1),
-    {.name = "flushall",
-     .arity = -1,
-     .flags = "write",
-     .categories = "keyspace write slow dangerous",
-     .group = "server",
-     .since = "1.0.0",
-     .summary = "Deletes every key",
-     .complexity = "O(N) in the number of keys",
-     .write = run_flushall},
-    {.name = "flushdb",
-     .arity = -1,
-     .flags = "write",
-     .categories = "keyspace write slow dangerous",
-     .group = "server",
-     .since = "1.0.0",
-     .summary = "Deletes every key",
-     .complexity = "O(N) in the number of keys",
-     .write = run_flushall,
-     .feature = Feature::kMoreKeyCommands},
-    {.name = "rename",
-     .arity = 3,
-     .flags = "write",
-     .categories = "keyspace write slow",
-     .first_key = 1,
-     .last_key = 2,
-     .key_step = 1,
-     .key_access = "RW access update",
-     .group = "generic",
-     .since = "1.0.0",
-     .summary = "Renames a key",
-     .complexity = "O(N) in the length of the value",
-     .write = run_rename,
-     .feature = Feature::kMoreKeyCommands,
-     .is_metered = true},
-    {.name = "renamenx",
-     .arity = 3,
-     .flags = "write fast",
-     .categories = "keyspace write fast",
-     .first_key = 1,
-     .last_key = 2,
-     .key_step = 1,
-     .key_access = "RW access update",
-     .group = "generic",
-     .since = "1.0.0",
-     .summary = "Renames a key if the new name is unused",
-     .complexity = "O(N) in the length of the value",
-     .write = run_rename,
-     .feature = Feature::kMoreKeyCommands,
-     .is_metered = true},
-    one_key({.name = "type",
-             .arity = 2,
-             .flags = "readonly fast",
-             .categories = "keyspace read fast",
-             .key_access = "RO",
-             .group = "generic",
-             .since = "1.0.0",
-             .summary = "Returns the type of a value, or none",
-             .complexity = "O(log N)",
-             .read = run_type}),
-    many_keys({.name = "unlink",
-               .arity = -2,
-               .flags = "write fast",
-               .categories = "keyspace write fast",
-               .key_access = "RM delete",
-               .group = "generic",
-               .since = "4.0.0",
-               .summary = "Deletes keys",
-               .complexity = "O(M log N) for M keys",
-               .write = run_del,
-               .feature = Feature::kMoreKeyCommands},
-              1),
-    many_keys({.name = "watch",
-               .arity = -2,
-               .flags = "noscript loading stale fast allow_busy",
-               .categories = "fast transaction",
-               .key_access = "RO",
-               .group = "transactions",
-               .since = "2.2.0",
-               .summary = "Makes the next EXEC depend on these keys",
-               .complexity = "O(M log N) for M keys",
-               .write = run_watch,
-               .feature = Feature::kConditionalWrites,
-               .has_no_data = true,
-               .reply_bytes_per_argument = 8},
-              1),
-});
-
 }  // namespace
 
-std::span<const CommandSpec> key_commands() { return kKeyCommands; }
+namespace row {
+
+// COMMAND shows both keys of COPY and RENAME as one range.
+constexpr Use kCopiesFrom{Effect::kReads, {.read = true}, kReadsAndUpdates.shown};
+constexpr Use kCopiesTo{Effect::kUpdates, {.write = true}, kReadsAndUpdates.shown};
+
+// clang-format off
+constexpr auto kKeyCommands = std::to_array<CommandSpec>({
+  {"copy", -3, run_copy, Feature::kMoreKeyCommands, kOnKeys, {kWrite, kDenyOom},
+   two_keys(kCopiesFrom, kCopiesTo), kShortReply, Work::kMetered, kCopyEvent,
+   {"6.2.0", "O(N) in the length of the value", "Copies a value and its deadline to another key"}},
+  {"dbsize", 1, run_dbsize, kInEveryVersion, kOnServer + Category::kKeyspace, {kReadOnly, kFast},
+   on(Target::kAllKeys), kShortReply, Work::kPlain, kNoEvent,
+   {"1.0.0", "O(1)", "Counts the keys"}},
+  {"del", -2, run_del, kInEveryVersion, kOnKeys, {kWrite},
+   many_keys(kDeletes), kShortReply, Work::kPlain, kNoEvent,
+   {"1.0.0", "O(M log N) for M keys", "Deletes keys"}},
+  {"exists", -2, run_exists, kInEveryVersion, kOnKeys, {kReadOnly, kFast},
+   many_keys(kInspects), kShortReply, Work::kPlain, kNoEvent,
+   {"1.0.0", "O(M log N) for M keys", "Counts how many of the given keys exist"}},
+  {"flushall", -1, run_flushall, kInEveryVersion,
+   kOnServer + Category::kKeyspace + Category::kDangerous, {kWrite}, on(Target::kAllKeys),
+   kShortReply, Work::kFlush, kNoEvent,
+   {"1.0.0", "O(N) in the number of keys", "Deletes every key"}},
+  {"flushdb", -1, run_flushall, Feature::kMoreKeyCommands,
+   kOnServer + Category::kKeyspace + Category::kDangerous, {kWrite}, on(Target::kAllKeys),
+   kShortReply, Work::kFlush, kNoEvent,
+   {"1.0.0", "O(N) in the number of keys", "Deletes every key"}},
+  {"rename", 3, run_rename<IfPresent::kReplace>, Feature::kMoreKeyCommands, kOnKeys, {kWrite},
+   two_keys(kReadsAndUpdates, kCopiesTo), kShortReply, Work::kMetered, kRenameEvents,
+   {"1.0.0", "O(N) in the length of the value", "Renames a key"}},
+  {"renamenx", 3, run_rename<IfPresent::kDecline>, Feature::kMoreKeyCommands, kOnKeys,
+   {kWrite, kFast}, two_keys(kReadsAndUpdates, kCopiesTo), kShortReply, Work::kMetered,
+   kRenameEvents,
+   {"1.0.0", "O(N) in the length of the value", "Renames a key if the new name is unused"}},
+  {"type", 2, run_type, kInEveryVersion, kOnKeys, {kReadOnly, kFast},
+   one_key(kInspects), kShortReply, Work::kPlain, kNoEvent,
+   {"1.0.0", "O(log N)", "Returns the type of a value, or none"}},
+  {"unlink", -2, run_del, Feature::kMoreKeyCommands, kOnKeys, {kWrite, kFast},
+   many_keys(kDeletes), kShortReply, Work::kPlain, kNoEvent,
+   {"4.0.0", "O(M log N) for M keys", "Deletes keys"}},
+  {"watch", -2, run_watch, Feature::kConditionalWrites, kOnTransactions,
+   {kNoScript, kLoading, kStale, kFast, kAllowBusy}, many_keys(kInspects, Target::kVersionsOfKeys),
+   reply_per_argument(8), Work::kPlain, kNoEvent,
+   {"2.2.0", "O(M log N) for M keys", "Makes the next EXEC depend on these keys"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> key_commands() { return row::kKeyCommands; }
 
 }  // namespace steward::kv

@@ -6,6 +6,7 @@
 #include "common/probe.h"
 #include "service/access/refusals.h"
 #include "service/kv/command_table.h"
+#include "service/kv/footprint.h"
 #include "service/kv/own_time.h"
 #include "service/kv/reply.h"
 #include "service/messages/publisher.h"
@@ -58,6 +59,14 @@ BytesView take_framed(BytesView& in) {
   const BytesView field = in.substr(sizeof(std::uint32_t), read_u32(in, 0));
   in.remove_prefix(sizeof(std::uint32_t) + field.size());
   return field;
+}
+
+std::optional<Request> parse_kept(BytesView payload) {
+  Request request;
+  const bool is_sound = payload.size() <= kMaxKeptRequestBytes &&
+                        request.ParseFromArray(payload.data(), static_cast<int>(payload.size())) &&
+                        request.commands_size() <= kMaxRequestCommands;
+  return is_sound ? std::optional(std::move(request)) : std::nullopt;
 }
 
 template <class Run>
@@ -241,11 +250,57 @@ void KvStore::predict_reads(BytesView payload, const Visit& visit) {
   }
   const std::vector<Records*> trees = map_.records_by_key();
   for (const Command& command : request.commands()) {
-    if (check_call(command, rules_)) continue;
-    for_each_key(*find_command(command.args(0)), command, [&](const Bytes& key) {
+    const CheckedCommand checked = check(command, rules_);
+    if (!checked.is_valid()) continue;
+    checked.for_each_key([&](const Bytes& key, const Use& /*use*/) {
       for (Records* tree : trees) visit(*tree, map_.place_of(key).position);
     });
   }
+}
+
+// --- the graph
+
+// The rules that identify records by hashes have only the first commands.
+Footprint KvStore::footprint(BytesView payload) const {
+  const auto request = parse_kept(payload);
+  return request ? hashed_footprint(map_, check(*request, Rules::oldest())) : Footprint();
+}
+
+audit::Touched KvStore::named_footprint(BytesView payload, Rules rules) const {
+  const auto request = parse_kept(payload);
+  return request ? kv::named_footprint(map_, check(*request, rules), rules_) : audit::Touched();
+}
+
+std::optional<Bytes> KvStore::without_forbidden(BytesView client, BytesView payload) const {
+  const auto request = access_.empty() ? std::nullopt : parse_kept(payload);
+  if (!request) return std::nullopt;
+  return kv::without_forbidden(check(*request, rules_), permit_for(client, *request));
+}
+
+audit::Tags KvStore::saved_tags() const {
+  return [this, values = map_.save().values](const audit::RecordId& record) {
+    return values.tag(map_.place_of(record.key)) & Keyspace::kTagMask;
+  };
+}
+
+audit::Touched KvStore::touched_by_scripts() const { return kv::touched_by_scripts(map_, trace_); }
+
+bool KvStore::is_divisible(BytesView payload) const {
+  const auto request = parse_kept(payload);
+  return request && kv::is_divisible(check(*request, Rules::oldest()));
+}
+
+BytesView KvStore::first_piece(BytesView payload, std::size_t bytes) const {
+  return kv::first_piece(payload, bytes);
+}
+
+std::optional<AcceptedPart> KvStore::accepted(BytesView payload, BytesView result) const {
+  const auto request = parse_kept(payload);
+  return request ? accepted_part(check(*request, rules_), trace_, result) : std::nullopt;
+}
+
+Bytes KvStore::describe(BytesView payload) const {
+  return title_of(check(parse_kept(payload).value_or(Request()), rules_));
 }
 
 // --- permissions and messages
@@ -356,7 +411,7 @@ std::vector<audit::Expired> KvStore::take_expired(std::size_t most) {
     const std::uint64_t first = broker_->end();
     const std::uint64_t tag = map_.remove(key);
     publisher.commit();
-    removed.push_back({record_of(key), tag, {first, broker_->end()}});
+    removed.push_back({record_of(map_, key), tag, {first, broker_->end()}});
   }
   if (removed.size() > kRemovedEachBatch) probe<"added deadlines remove more expired keys">();
   return removed;

@@ -11,7 +11,7 @@
 #include "service/batch_budget.h"
 #include "service/guarded.h"
 #include "service/hash_keyed.h"
-#include "service/kv/command_spec.h"
+#include "service/kv/call.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/request_runner.h"
 #include "service/kv/request_trace.h"
@@ -27,11 +27,6 @@
 #include "wire/limits.h"
 
 namespace steward::kv {
-
-// More commands in one request are refused: the shortest replies of all must fit into one result.
-inline constexpr int kMaxRequestCommands = 1 << 16;
-// The provenance log keeps the source of each script in place of its digest.
-inline constexpr std::size_t kMaxKeptRequestBytes = limits::kMaxUpdateBytes + (1 << 20);
 
 class KvStore : public TraceableService,
                 public audit::NamesRecords,
@@ -164,8 +159,6 @@ class KvStore : public TraceableService,
   template <class Pages>
   bool load_later_pages(const Pages& pages);
   std::uint64_t spent_by(BytesView client) const;
-  audit::RecordId record_of(BytesView key) const;
-  bool is_kept(const Command& command, int index, const Value& reply) const;
 
   Keyspace map_;
   ScriptStore scripts_;

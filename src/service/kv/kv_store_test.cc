@@ -311,17 +311,17 @@ TEST_P(KvTransactionTest, FitsWholeOrLeavesNothing) {
 
 TEST(CommandTable, RowsAreConsistent) {
   for (const CommandSpec& spec : commands()) {
-    EXPECT_NE(spec.read == nullptr, spec.write == nullptr) << spec.name;
+    EXPECT_FALSE(std::holds_alternative<AnsweredByGateway>(spec.handler)) << spec.name;
     // Redis does not count the commands on scripts, WATCH and PUBLISH as writes.
-    const bool is_ordered = spec.flags.starts_with("noscript") && spec.name != "pubsub";
-    EXPECT_EQ(spec.flags.starts_with("write") || is_ordered || spec.name == "publish",
-              spec.write != nullptr)
+    const bool is_ordered = spec.flags.has(Flag::kNoScript) && spec.name != "pubsub";
+    EXPECT_EQ(spec.flags.has(Flag::kWrite) || is_ordered || spec.name == "publish", spec.writes())
         << spec.name;
-    EXPECT_EQ(!spec.has_keys(), spec.key_access.empty()) << spec.name;
+    EXPECT_FALSE(spec.writes() && std::holds_alternative<ReadHandler>(spec.handler)) << spec.name;
+    EXPECT_EQ(spec.is_on_collections(), spec.work >= Work::kDescents) << spec.name;
+    EXPECT_EQ(!spec.has_keys() && !spec.runs_script(), spec.keys.of_first.shown.empty())
+        << spec.name;
     EXPECT_EQ(find_command(spec.name), &spec);
-    // COMMAND does not show those that stand for another.
-    EXPECT_NE(spec.summary.empty() || spec.group.empty() || spec.complexity.empty(),
-              spec.stands_for.empty());
+    EXPECT_FALSE(spec.help.summary.empty() || spec.group.empty() || spec.help.complexity.empty());
   }
   EXPECT_EQ(find_command("GeT"), find_command("get"));
   EXPECT_EQ(find_command("xadd"), nullptr);

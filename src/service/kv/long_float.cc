@@ -6,7 +6,7 @@
 #include <limits>
 #include <string>
 
-#include "service/kv/command_table.h"
+#include "service/kv/words.h"
 
 namespace steward::kv {
 namespace {

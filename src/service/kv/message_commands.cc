@@ -6,16 +6,23 @@
 #include <span>
 #include <string>
 
+#include "service/kv/call.h"
 #include "service/kv/command_groups.h"
-#include "service/kv/command_table.h"
 #include "service/kv/glob.h"
 #include "service/kv/reply.h"
 #include "service/kv/request_trace.h"
+#include "service/kv/rows.h"
+#include "service/kv/words.h"
 #include "service/messages/publisher.h"
 #include "service/messages/topic_limits.h"
 
 namespace steward::kv {
 namespace {
+
+// A message on such a channel could forge the notification of any key.
+void refine_publish(const Command& command, Rules /*rules*/, Form& form) {
+  form.affects_all_keys = is_notification_channel(command.args(1));
+}
 
 void run_publish(Keyspace& /*map*/, const Call& call, Value& reply) {
   const Bytes& channel = call.command.args(1);
@@ -34,7 +41,7 @@ void run_publish(Keyspace& /*map*/, const Call& call, Value& reply) {
 
 void list_channels(const Call& call, BytesView pattern, Value& reply) {
   constexpr std::uint64_t kPricePerPatternByte = 256;
-  if (pattern.size() > limits::kMaxKeyBytes) return set_error(reply, kPatternTooLarge);
+  if (pattern.size() > limits::kMaxKeyBytes) return call.meet(Limit::kPatternTooLarge, reply);
   const Permit& permit = call.setting.permit;
   Glob glob(pattern);
   call.work += kPricePerPatternByte * pattern.size();
@@ -91,6 +98,11 @@ void run_pubsub(const Keyspace& /*map*/, const Call& call, Value& reply) {
                        quotable(command.args(1), 128) + "'. Try PUBSUB HELP.");
 }
 
+// The setting can silence the notifications of any key.
+void refine_notify(const Command& /*command*/, Rules /*rules*/, Form& form) {
+  form.affects_all_keys = true;
+}
+
 void run_notify(Keyspace& /*map*/, const Call& call, Value& reply) {
   const auto events = KeyspaceEvents::parse(call.command.args(1));
   if (!events) return set_error(reply, "ERR Invalid event class character. Use 'Ag$lshzxeKEtdn'.");
@@ -98,44 +110,30 @@ void run_notify(Keyspace& /*map*/, const Call& call, Value& reply) {
   set_ok(reply);
 }
 
-constexpr auto kMessageCommands = std::to_array<CommandSpec>({
-    {.name = kNotifyCommand,
-     .arity = 2,
-     .flags = "noscript",
-     .categories = "admin slow dangerous",
-     .write = run_notify,
-     .feature = Feature::kMessageLog,
-     .has_no_data = true,
-     .stands_for = "config|set"},
-    {.name = "publish",
-     .arity = 3,
-     .flags = "pubsub loading stale fast",
-     .categories = "pubsub fast",
-     .group = "pubsub",
-     .since = "2.0.0",
-     .summary = "Sends a message to the subscribers of a channel at all gateways",
-     .complexity = "O(M) in the number of patterns that begin like the channel",
-     .write = run_publish,
-     .feature = Feature::kMessageLog,
-     .is_metered = true,
-     .has_no_data = true},
-    {.name = "pubsub",
-     .arity = -2,
-     .flags = "noscript",
-     .categories = "pubsub slow",
-     .group = "pubsub",
-     .since = "2.8.0",
-     .summary = "Lists channels, or counts subscribers and patterns",
-     .complexity = "O(N) in the number of channels or patterns",
-     .searches = true,
-     .read = run_pubsub,
-     .feature = Feature::kMessageLog,
-     .has_no_data = true,
-     .subcommands = "channels help numpat numsub"},
-});
-
 }  // namespace
 
-std::span<const CommandSpec> message_commands() { return kMessageCommands; }
+namespace row {
+
+// clang-format off
+constexpr auto kMessageCommands = std::to_array<CommandSpec>({
+  {kNotifyCommand, 2, run_notify, Feature::kMessageLog, kOnServer, {kAdmin, kNoScript},
+   on(Target::kNoData), kShortReply, Work::kPlain, kNoEvent,
+   {"2.8.0", "O(1)", "Chooses the keyspace notifications"},
+   {.refine = refine_notify, .stands_for = "config|set"}},
+  {"publish", 3, run_publish, Feature::kMessageLog, kOnMessages, {kPubSub, kLoading, kStale, kFast},
+   on(Target::kChannel), kShortReply, Work::kMetered, kNoEvent,
+   {"2.0.0", "O(M) in the number of patterns that begin like the channel",
+    "Sends a message to the subscribers of a channel at all gateways"}, {.refine = refine_publish}},
+  {"pubsub", -2, run_pubsub, Feature::kMessageLog, kOnMessages, {kNoScript},
+   on(Target::kNoData), kLongReply, Work::kSearchOfChannels, kNoEvent,
+   {"2.8.0", "O(N) in the number of channels or patterns",
+    "Lists channels, or counts subscribers and patterns"},
+   {.subcommands = "channels help numpat numsub"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> message_commands() { return row::kMessageCommands; }
 
 }  // namespace steward::kv

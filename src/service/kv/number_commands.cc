@@ -9,6 +9,7 @@
 
 #include "service/kv/command_groups.h"
 #include "service/kv/long_float.h"
+#include "service/kv/rows.h"
 #include "service/kv/storing.h"
 
 namespace steward::kv {
@@ -22,7 +23,7 @@ void run_incrbyfloat(Keyspace& map, const Call& call, Value& reply) {
   if (!is_float(before) || !is_float(call.command.args(2))) return set_error(reply, kNotAFloat);
   const auto sum = add_floats(before, call.command.args(2));
   if (!sum) return set_error(reply, kSumNotFinite);
-  if (store(map, key_of(call), *sum, reply)) reply.set_bulk(*sum);
+  if (store(map, call, *sum, reply)) reply.set_bulk(*sum);
 }
 
 // INCR and its family: adds `change` to the integer at the key.
@@ -36,7 +37,7 @@ void change_integer(Keyspace& map, const Call& call, std::int64_t change, Value&
   if (__builtin_add_overflow(*old_value, change, &value)) {
     return set_error(reply, "ERR increment or decrement would overflow");
   }
-  if (store(map, key_of(call), std::to_string(value), reply)) set_integer(reply, value);
+  if (store(map, call, std::to_string(value), reply)) set_integer(reply, value);
 }
 
 void run_incr(Keyspace& map, const Call& call, Value& reply) {
@@ -62,64 +63,33 @@ void run_decrby(Keyspace& map, const Call& call, Value& reply) {
   change_integer(map, call, -*change, reply);
 }
 
-constexpr auto kNumberCommands = std::to_array<CommandSpec>({
-    one_key({.name = "decr",
-             .arity = 2,
-             .flags = "write denyoom fast",
-             .categories = "write string fast",
-             .key_access = "RW access update",
-             .group = "string",
-             .since = "1.0.0",
-             .summary = "Subtracts one from an integer value",
-             .complexity = "O(log N)",
-             .write = run_decr}),
-    one_key({.name = "decrby",
-             .arity = 3,
-             .flags = "write denyoom fast",
-             .categories = "write string fast",
-             .key_access = "RW access update",
-             .group = "string",
-             .since = "1.0.0",
-             .summary = "Subtracts a number from an integer value",
-             .complexity = "O(log N)",
-             .write = run_decrby}),
-    one_key({.name = "incr",
-             .arity = 2,
-             .flags = "write denyoom fast",
-             .categories = "write string fast",
-             .key_access = "RW access update",
-             .group = "string",
-             .since = "1.0.0",
-             .summary = "Adds one to an integer value",
-             .complexity = "O(log N)",
-             .write = run_incr}),
-    one_key({.name = "incrby",
-             .arity = 3,
-             .flags = "write denyoom fast",
-             .categories = "write string fast",
-             .key_access = "RW access update",
-             .group = "string",
-             .since = "1.0.0",
-             .summary = "Adds a number to an integer value",
-             .complexity = "O(log N)",
-             .write = run_incrby}),
-    one_key({.name = "incrbyfloat",
-             .arity = 3,
-             .flags = "write denyoom fast",
-             .categories = "write string fast",
-             .key_access = "RW access update",
-             .group = "string",
-             .since = "2.6.0",
-             .summary = "Adds a decimal number to a value",
-             .complexity = "O(N) in the length of the value",
-             .write = run_incrbyfloat,
-             .feature = Feature::kMoreKeyCommands,
-             .is_metered = true,
-             .reply_bytes_per_argument = 128}),
-});
-
 }  // namespace
 
-std::span<const CommandSpec> number_commands() { return kNumberCommands; }
+namespace row {
+
+// clang-format off
+constexpr auto kNumberCommands = std::to_array<CommandSpec>({
+  {"decr", 2, run_decr, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+   one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
+   {"1.0.0", "O(log N)", "Subtracts one from an integer value"}},
+  {"decrby", 3, run_decrby, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+   one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
+   {"1.0.0", "O(log N)", "Subtracts a number from an integer value"}},
+  {"incr", 2, run_incr, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+   one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
+   {"1.0.0", "O(log N)", "Adds one to an integer value"}},
+  {"incrby", 3, run_incrby, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+   one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
+   {"1.0.0", "O(log N)", "Adds a number to an integer value"}},
+  {"incrbyfloat", 3, run_incrbyfloat, Feature::kMoreKeyCommands, kOnStrings,
+   {kWrite, kDenyOom, kFast}, one_key(kReadsAndUpdates), reply_per_argument(128), Work::kMetered,
+   event("incrbyfloat"),
+   {"2.6.0", "O(N) in the length of the value", "Adds a decimal number to a value"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> number_commands() { return row::kNumberCommands; }
 
 }  // namespace steward::kv

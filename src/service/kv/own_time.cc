@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include "service/kv/command_table.h"
-#include "service/kv/set_options.h"
-
 namespace steward::kv {
 
 UnixMs own_time_of(const Keyspace& map, const Request& request, Rules rules) {
@@ -15,19 +12,20 @@ UnixMs own_time_of(const Keyspace& map, const Request& request, Rules rules) {
   return expiry && *expiry <= own + 1 ? own : 0;
 }
 
-UnixMs read_at_own_time(const Keyspace& map, const CommandSpec& spec, const Call& call,
-                        Value& reply) {
+UnixMs read_at_own_time(const Keyspace& map, const Call& call, Value& reply) {
   const Keyspace::OwnTimeScope scope(map, call.setting.own_time);
-  spec.read(map, call, reply);
+  run_read(map, call, reply);
   return scope.latest_hidden();
 }
 
 // A blind write has the same effect and reply whether the key has expired or not.
-UnixMs awaited_by_write(const Keyspace& map, const CommandSpec& spec, const Call& call) {
+UnixMs awaited_by_write(const Keyspace& map, const Call& call) {
   const Setting& setting = call.setting;
-  if (setting.own_time == 0 || replaces_blindly(spec, call.command, setting.rules)) return 0;
+  if (setting.own_time == 0 || call.checked.form().of_first_key.effect == Effect::kOverwrites)
+    return 0;
   const Keyspace::OwnTimeScope scope(map, setting.own_time);
-  for_each_key(spec, call.command, [&map](const Bytes& key) { (void)map.has_expired(key); });
+  call.checked.for_each_key(
+      [&map](const Bytes& key, const Use& /*use*/) { (void)map.has_expired(key); });
   return scope.latest_hidden();
 }
 

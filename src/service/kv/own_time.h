@@ -4,7 +4,7 @@
 
 #include "common/features.h"
 #include "common/time.h"
-#include "service/kv/command_spec.h"
+#include "service/kv/call.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/kv.pb.h"
 
@@ -20,8 +20,7 @@ UnixMs own_time_of(const Keyspace& map, const Request& request, Rules rules);
 
 // Both return the latest deadline among the overdue keys that the command meets, or 0. The first
 // runs a read for which those keys are missing. The second does not run its write.
-UnixMs read_at_own_time(const Keyspace& map, const CommandSpec& spec, const Call& call,
-                        Value& reply);
-UnixMs awaited_by_write(const Keyspace& map, const CommandSpec& spec, const Call& call);
+UnixMs read_at_own_time(const Keyspace& map, const Call& call, Value& reply);
+UnixMs awaited_by_write(const Keyspace& map, const Call& call);
 
 }  // namespace steward::kv

@@ -5,6 +5,7 @@
 #include <optional>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "common/probe.h"
 #include "service/access/refusals.h"
@@ -13,7 +14,6 @@
 #include "service/kv/reply.h"
 #include "service/kv/request_trace.h"
 #include "service/kv/watch.h"
-#include "service/messages/publisher.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -43,21 +43,16 @@ constexpr std::size_t kFramingBytes = 8;  // tag and length of a value within a 
 
 // An upper bound of the room that the reply would take now, unless the command searches or runs a
 // script.
-std::size_t room_for(const Keyspace& map, const Command& command, Rules rules) {
+std::size_t room_for(const Keyspace& map, const CheckedCommand& checked) {
   std::size_t bytes = kShortReplyBytes;
-  if (check_call(command, rules)) return bytes;
-  const CommandSpec& spec = *find_command(command.args(0));
-  bytes += spec.reply_bytes_per_argument * static_cast<std::size_t>(command.args_size());
-  if (!returns_values(spec, command)) return bytes;
-  for_each_key(spec, command,
-               [&](const Bytes& key) { bytes += map.length(key).value_or(0) + 2 * kFramingBytes; });
-  return bytes;
-}
-
-bool has_write(const Request& request, Rules rules) {
-  return std::ranges::any_of(request.commands(), [rules](const Command& command) {
-    return !check_call(command, rules) && find_command(command.args(0))->write != nullptr;
+  if (!checked.is_valid()) return bytes;
+  const ReplySize reply = checked.form().reply;
+  bytes += reply.bytes_per_argument * static_cast<std::size_t>(checked.command().args_size());
+  if (reply.kind != ReplySize::Kind::kValueOfEachKey) return bytes;
+  checked.for_each_key([&](const Bytes& key, const Use& /*use*/) {
+    bytes += map.length(key).value_or(0) + 2 * kFramingBytes;
   });
+  return bytes;
 }
 
 // Gateways of all releases add this command to a request that needs one only for its other fields.
@@ -82,6 +77,7 @@ class Runner {
          Response& response)
       : map_(map),
         request_(request),
+        commands_(check(request, setting.rules).commands),
         response_(response),
         setting_(setting),
         budget_(budget),
@@ -96,7 +92,7 @@ class Runner {
       response_.set_conflict(true);
       return true;
     }
-    for (const Command& command : request_.commands()) {
+    for (const CheckedCommand& command : commands_) {
       if (!request_.atomic() && room_ < kReservePerCommand) return true;
       const std::uint64_t changes = map_.changes();
       const Outcome outcome = try_command(command);
@@ -152,9 +148,8 @@ class Runner {
   bool work_is_spent() const { return work_ >= budget_.request || budget_.batch_is_spent; }
 
   // Random choices depend on it. The history omits some commands, but no SPOP that took a member.
-  std::uint64_t ordinal_of(const CommandSpec* spec) const {
-    const bool writes = spec != nullptr && spec->write != nullptr;
-    return writes ? random_pops_ : static_cast<std::uint64_t>(response_.values_size());
+  std::uint64_t ordinal_of(const CheckedCommand& command) const {
+    return command.writes() ? random_pops_ : static_cast<std::uint64_t>(response_.values_size());
   }
 
   // Once it is 0, only those commands succeed whose work is in proportion to their arguments.
@@ -169,68 +164,66 @@ class Runner {
     return returns ? kReserveForReturns : 0;
   }
 
-  // Returns false if the command draws on a budget that is spent. An invalid one has no `spec`.
-  bool admit(const CommandSpec* spec) {
-    is_metered_ = spec != nullptr && spec->is_metered;
+  // Returns false if the command draws on a budget that is spent.
+  bool admit(const CheckedCommand& command) {
+    is_metered_ = command.is_valid() && command.spec().is_metered();
+    if (!command.is_valid()) return true;
     // The attempts that fail for a spent budget are bounded too.
-    if (spec != nullptr && spec->on_collections != nullptr)
-      return budget_.spent + work_ < 2 * kMaxCollectionWork;
-    const bool is_search = spec != nullptr && spec->searches;
+    if (command.spec().is_on_collections()) return budget_.spent + work_ < 2 * kMaxCollectionWork;
+    const bool is_search = command.spec().searches();
     if ((is_search || is_metered_) && work_is_spent()) return false;
     has_searched_ |= is_search;
     return true;
   }
 
-  Outcome try_command(const Command& command) {
+  Outcome try_command(const CheckedCommand& command) {
     Value& reply = *response_.add_values();
-    const auto problem = check_call(command, setting_.rules);
-    const CommandSpec* spec = problem ? nullptr : find_command(command.args(0));
-    if (!admit(spec)) return Outcome::kNoWork;
+    if (!admit(command)) return Outcome::kNoWork;
     const std::size_t in_result = room_in_result();
     const std::size_t in_reservation = room_in_reservation();
     const Outcome too_large =
         in_reservation < in_result ? Outcome::kBeyondReservation : Outcome::kNoRoom;
-    const Call call{.command = command,
+    const Call call{.checked = command,
                     .reply_budget = std::min(in_result, in_reservation),
                     .work = work_,
                     .search_budget = budget_.search,
                     .setting = setting_,
-                    .ordinal = ordinal_of(spec),
+                    .ordinal = ordinal_of(command),
                     .collection_budget = collection_budget(),
                     .memory_reserve = memory_reserve()};
-    if (problem) {
-      set_error(reply, *problem);
-    } else if (const auto refusal = check_permit(*spec, command)) {
-      if (refuse(*refusal, command, reply) && is_whole_) return Outcome::kForbidden;
-    } else if (const auto end = try_permitted(*spec, call, too_large, reply)) {
+    if (!command.is_valid()) {
+      set_error(reply, command.error());
+    } else if (const auto refusal = check_permit(command)) {
+      if (refuse(*refusal, command.command(), reply) && is_whole_) return Outcome::kForbidden;
+    } else if (const auto end = try_permitted(call, too_large, reply)) {
       return *end;
     }
     return reply.ByteSizeLong() <= call.reply_budget ? Outcome::kDone : too_large;
   }
 
   // Returns nullopt if the outcome depends on whether the reply fits.
-  std::optional<Outcome> try_permitted(const CommandSpec& spec, const Call& call, Outcome too_large,
-                                       Value& reply) {
+  std::optional<Outcome> try_permitted(const Call& call, Outcome too_large, Value& reply) {
+    const CommandSpec& spec = call.checked.spec();
     Outcome end = Outcome::kDone;
-    if (spec.read != nullptr) {
-      end = try_read(spec, call, reply);
-      if (end == Outcome::kDone && reply.error() == kReplyTooLarge) return too_large;
+    if (!spec.writes()) {
+      end = try_read(call, reply);
+      if (end == Outcome::kDone && call.limit_met == Limit::kReplyTooLarge) return too_large;
     } else if constexpr (std::is_const_v<Map>) {
       set_error(reply, "ERR this query contains a command that writes");
     } else if (budget_.access == Access::kReadOnly) {
       set_error(reply, "NOPERM this client's key is read-only");
     } else if (spec.runs_script()) {
-      end = try_script(spec, call, reply);
+      end = try_script(call, reply);
     } else {
-      end = try_write(spec, call, reply);
-      if (spec.on_collections == nullptr) return end;
+      end = try_write(call, reply);
+      if (!spec.is_on_collections()) return end;
     }
     return end == Outcome::kDone ? std::nullopt : std::optional(end);
   }
 
   // The history holds only commands that have passed, and has EVAL in place of EVALSHA.
-  std::optional<Refusal> check_permit(const CommandSpec& spec, const Command& command) const {
-    return setting_.is_replay ? std::nullopt : setting_.permit.check(spec, command);
+  std::optional<Refusal> check_permit(const CheckedCommand& command) const {
+    return setting_.is_replay ? std::nullopt : setting_.permit.check(command);
   }
 
   // Returns false if the command has a harmless reply instead.
@@ -240,11 +233,11 @@ class Runner {
     return true;
   }
 
-  Outcome try_read(const CommandSpec& spec, const Call& call, Value& reply) {
-    awaited_ = read_at_own_time(map_, spec, call, reply);
+  Outcome try_read(const Call& call, Value& reply) {
+    awaited_ = read_at_own_time(map_, call, reply);
     if (awaited_ != 0 && waits_for_overdue_key()) return Outcome::kAwaitsTime;
-    if (reply.error() == kSearchTooLong) return Outcome::kSearchTooLong;
-    return reply.error() == kTooManyMembers ? after_too_many_members(call) : Outcome::kDone;
+    if (call.limit_met == Limit::kSearchTooLong) return Outcome::kSearchTooLong;
+    return call.limit_met == Limit::kTooManyMembers ? after_too_many_members(call) : Outcome::kDone;
   }
 
   Outcome after_too_many_members(const Call& call) const {
@@ -257,35 +250,34 @@ class Runner {
     probe<"read misses an overdue key">();
     if (!reads_wait_) {
       reads_wait_ = !std::is_const_v<Map> && budget_.access == Access::kReadWrite && is_whole_ &&
-                    !setting_.is_replay && has_write(request_, setting_.rules);
+                    !setting_.is_replay && std::ranges::any_of(commands_, &CheckedCommand::writes);
     }
     return *reads_wait_;
   }
 
-  Outcome try_script(const CommandSpec& spec, const Call& call, Value& reply) {
-    spec.write(map_, call, reply);
+  Outcome try_script(const Call& call, Value& reply) {
+    run_write(map_, call, reply);
     const bool met_limit = std::exchange(setting_.trace->script_met_limit, false);
     awaited_ = std::exchange(setting_.trace->script_awaits, 0);
     if (awaited_ != 0) return Outcome::kAwaitsTime;
     return met_limit && is_whole_ ? Outcome::kNoRoomInStore : Outcome::kDone;
   }
 
-  Outcome try_write(const CommandSpec& spec, const Call& call, Value& reply) {
-    awaited_ = awaited_by_write(map_, spec, call);
+  Outcome try_write(const Call& call, Value& reply) {
+    awaited_ = awaited_by_write(map_, call);
     if (awaited_ != 0 && !setting_.is_replay) return Outcome::kAwaitsTime;
     // The accountability history is executed under the oldest rules, which know only this test.
     if (room_in_result() < kMaxWriteReply) return Outcome::kNoRoom;
-    if (call.reply_budget < kMaxWriteReply &&
-        call.reply_budget < room_for(map_, call.command, setting_.rules)) {
+    if (call.reply_budget < kMaxWriteReply && call.reply_budget < room_for(map_, call.checked)) {
       return Outcome::kBeyondReservation;
     }
-    if (setting_.publisher != nullptr) setting_.publisher->begin_command(spec.name);
     const std::uint64_t changes = map_.changes();
-    spec.write(map_, call, reply);
-    if (spec.name == "spop" && map_.changes() != changes) ++random_pops_;
-    if (reply.error() == kTooManyMembers) return after_too_many_members(call);
-    const bool is_too_large = reply.error() == kValueTooLarge || reply.error() == kPageFull ||
-                              reply.error() == kStillMoving;
+    run_write(map_, call, reply);
+    if (call.checked.spec().work == Work::kRandomPop && map_.changes() != changes) ++random_pops_;
+    if (call.limit_met == Limit::kTooManyMembers) return after_too_many_members(call);
+    const bool is_too_large = call.limit_met == Limit::kValueTooLarge ||
+                              call.limit_met == Limit::kPageFull ||
+                              call.limit_met == Limit::kStillMoving;
     return is_whole_ && is_too_large ? Outcome::kNoRoomInStore : Outcome::kDone;
   }
 
@@ -334,7 +326,7 @@ class Runner {
       needed += kSearchGrowth * response_.values(stopped).ByteSizeLong();
       const int end = request_.atomic() ? request_.commands_size() : stopped + 1;
       for (int i = stopped; i < end && needed < limits::kMaxResultBytes; ++i) {
-        needed += room_for(map_, request_.commands(i), setting_.rules);
+        needed += room_for(map_, commands_[static_cast<std::size_t>(i)]);
       }
       response_.set_needed_bytes(
           static_cast<std::uint32_t>(std::min(needed, limits::kMaxResultBytes)));
@@ -356,6 +348,7 @@ class Runner {
 
   Map& map_;
   const Request& request_;
+  const std::vector<CheckedCommand> commands_;
   Response& response_;
   const Setting& setting_;
   const Budget budget_;

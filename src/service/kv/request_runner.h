@@ -7,18 +7,12 @@
 #include <string_view>
 
 #include "common/features.h"
-#include "service/kv/command_spec.h"
+#include "service/kv/call.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/kv.pb.h"
+#include "service/kv/request_limits.h"
 
 namespace steward::kv {
-
-// Work is counted in units of about a nanosecond; the handlers have the prices.
-// No further search or metered command begins in a pipeline that has cost so much.
-inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
-// The same for a transaction, and for all updates of one client key in one batch. It is also the
-// most that one KEYS may cost in a request with a reservation.
-inline constexpr std::uint64_t kMaxBatchWork = 16'000'000;
 
 inline constexpr std::string_view kTooMuchWork =
     "ERR too much work in one pipeline or transaction: send this command by itself";

@@ -17,7 +17,7 @@ constexpr Duration kLongestPause = 500ms;
 // A write may store what TIME has told another connection. A script counts as a write.
 bool may_tell_or_store_time(const Command& command) {
   const CommandSpec* spec = find_command(command.args(0));
-  return spec != nullptr && (spec->write != nullptr || spec->name == "time");
+  return spec != nullptr && (spec->writes() || spec->is_on(Target::kClock));
 }
 
 UnixMs number_in(const Value& value) {
@@ -71,7 +71,7 @@ void update_time_replies(const Request& query, UnixMs now, Response& response) {
   for (int i = 0; i < std::min(query.commands_size(), response.values_size()); ++i) {
     if (response.values(i).array().values_size() != 2) continue;
     const CommandSpec* spec = find_command(query.commands(i).args(0));
-    if (spec == nullptr || spec->name != "time") continue;
+    if (spec == nullptr || !spec->is_on(Target::kClock)) continue;
     auto& parts = *response.mutable_values(i)->mutable_array()->mutable_values();
     const auto told = std::pair(number_in(parts[0]), number_in(parts[1]));
     const auto [seconds, microseconds] = std::max(told, std::pair(now / 1000, now % 1000 * 1000));

@@ -3,8 +3,8 @@
 #include <cerrno>
 #include <cstdlib>
 
-#include "service/kv/command_table.h"
 #include "service/kv/reply.h"
+#include "service/kv/words.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -22,9 +22,8 @@ bool parse_scan_options(const Command& command, Scanned scanned, ScanOptions& op
       options.count = *count;
     } else if (word == "match") {
       options.pattern = command.args(i + 1);
-      if (options.pattern.size() > limits::kMaxKeyBytes) {
-        return set_error(reply, kPatternTooLarge), false;
-      }
+      options.has_long_pattern = options.pattern.size() > limits::kMaxKeyBytes;
+      if (options.has_long_pattern) return set_error(reply, kPatternTooLarge), false;
     } else if (word == "type" && is_of_keys) {
       options.type = lower_case(command.args(i + 1));
     } else {

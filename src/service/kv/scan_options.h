@@ -21,6 +21,7 @@ struct ScanOptions {
   std::string_view pattern = "*";
   std::optional<std::string> type;
   std::int64_t count = 10;
+  bool has_long_pattern = false;  // Its error is that of a limit.
 };
 
 // Returns false with the error in `reply`.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -15,8 +16,9 @@
 #include "service/kv/command_groups.h"
 #include "service/kv/command_table.h"
 #include "service/kv/own_time.h"
-#include "service/kv/request_runner.h"
+#include "service/kv/request_limits.h"
 #include "service/kv/request_trace.h"
+#include "service/kv/rows.h"
 #include "service/kv/script_store.h"
 #include "service/kv/storing.h"
 #include "service/kv/unsupported.h"
@@ -27,7 +29,7 @@ namespace steward::kv {
 namespace {
 
 using script::Reply;
-using End = script::Outcome::End;
+using ScriptEnd = script::Outcome::End;
 
 constexpr std::size_t kMostReplyBytesInScript = 4 << 20;
 constexpr std::uint64_t kPricePerWrite = 1024;
@@ -36,11 +38,26 @@ constexpr std::uint64_t kPricePerWrite = 1024;
 constexpr std::uint64_t kPricePerFurtherKey = 2048;
 constexpr std::uint64_t kLargestRewrittenBytes = 8192;
 
-// These undo the script. Scripts for Redis do not expect them, and the history is executed again
-// without maxmemory, so no script may act on one.
-constexpr std::array kErrorsOfLimits = {kOutOfMemory,   kKeyTooLarge,   kValueTooLarge,
-                                        kReplyTooLarge, kSearchTooLong, kPatternTooLarge,
-                                        kTooManyMembers};
+// A limit undoes the script. Scripts for Redis do not expect one, and the history is executed again
+// without maxmemory, so no script may act on it.
+Reply ended_by_limit(const Bytes& error) { return {Reply::Kind::kLimit, error}; }
+
+// Returns the reply if a script cannot call this command.
+std::optional<Reply> refuse_in_script(const CheckedCommand& checked) {
+  const auto error = [](const Bytes& text) { return Reply{Reply::Kind::kError, text}; };
+  if (checked.problem() == CheckedCommand::Problem::kUnknown) {
+    const Bytes name = lower_case(checked.command().args(0).substr(0, 64));
+    return error(is_unsupported(name) ? "ERR Steward does not support the command '" + name + "'"
+                                      : "ERR Unknown Redis command called from script");
+  }
+  if (checked.problem() == CheckedCommand::Problem::kArity) {
+    return error("ERR Wrong number of args calling Redis command from script");
+  }
+  if (checked.spec().flags.has(Flag::kNoScript)) {
+    return error("ERR This Redis command is not allowed from script");
+  }
+  return checked.is_valid() ? std::nullopt : std::optional(ended_by_limit(checked.error()));
+}
 
 // NOLINTBEGIN(misc-no-recursion): replies nest, to a limited depth.
 
@@ -96,37 +113,28 @@ class ScriptCommands {
   Reply run(std::vector<Bytes> words, std::uint64_t& work) {
     Command command;
     for (Bytes& word : words) command.add_args(std::move(word));
-    const CommandSpec* spec = find_command(command.args(0));
-    if (spec != nullptr && spec->feature && !setting_.rules.has(*spec->feature)) spec = nullptr;
-    Value reply;
-    if (const Bytes name = lower_case(command.args(0).substr(0, 64));
-        spec == nullptr && is_unsupported(name)) {
-      set_error(reply, "ERR Steward does not support the command '" + name + "'");
-    } else if (spec == nullptr) {
-      set_error(reply, "ERR Unknown Redis command called from script");
-    } else if (!spec->accepts(command.args_size())) {
-      set_error(reply, "ERR Wrong number of args calling Redis command from script");
-    } else if (has_word(spec->flags, "noscript")) {
-      set_error(reply, "ERR This Redis command is not allowed from script");
-    } else if (const auto problem = check_call(command, setting_.rules)) {
-      set_error(reply, *problem);
-    } else if (auto refusal = setting_.permit.check(*spec, command)) {
+    const CheckedCommand checked = check(command, setting_.rules);
+    if (auto error = refuse_in_script(checked)) return *std::move(error);
+    if (auto refusal = setting_.permit.check(checked)) {
       refusal->set_in_script(true);
-      return {Reply::Kind::kLimit, setting_.refusals->add(*refusal)};
-    } else {
-      const auto left =
-          static_cast<std::uint64_t>(std::max<std::int64_t>(script::hooks::host.work_left, 0));
-      execute(*spec,
-              {command, kMostReplyBytesInScript, work, kMaxBatchWork, setting_, ++executed_, left,
-               true},
-              reply);
-      // A search stops once it has passed the budget, so such a reply is incomplete.
-      if (reply.ByteSizeLong() > kMostReplyBytesInScript) set_error(reply, kReplyTooLarge);
+      return ended_by_limit(setting_.refusals->add(*refusal));
     }
+    const auto left = std::max<std::int64_t>(script::hooks::host.work_left, 0);
+    const Call call{.checked = checked,
+                    .reply_budget = kMostReplyBytesInScript,
+                    .work = work,
+                    .search_budget = kMaxBatchWork,
+                    .setting = setting_,
+                    .ordinal = ++executed_,
+                    .collection_budget = static_cast<std::uint64_t>(left),
+                    .is_in_script = true};
+    Value reply;
+    execute(call, reply);
+    // A search stops once it has passed the budget, so such a reply is incomplete.
+    if (reply.ByteSizeLong() > kMostReplyBytesInScript) call.meet(Limit::kReplyTooLarge, reply);
     // Nobody sees this text, because the request stops.
-    if (setting_.trace->script_awaits != 0) return {Reply::Kind::kLimit, "ERR a key is overdue"};
-    const bool is_limit = std::ranges::count(kErrorsOfLimits, BytesView(reply.error())) > 0;
-    return is_limit ? Reply{Reply::Kind::kLimit, reply.error()} : to_script(reply);
+    if (setting_.trace->script_awaits != 0) return ended_by_limit("ERR a key is overdue");
+    return call.limit_met ? ended_by_limit(reply.error()) : to_script(reply);
   }
 
   // Reads count even if the script is undone, because its error may tell of them.
@@ -137,56 +145,54 @@ class ScriptCommands {
 
  private:
   // The interpreter has charged for one key, and for the bytes of the arguments.
-  std::uint64_t price_of_keys(const CommandSpec& spec, const Command& command) const {
+  std::uint64_t price_of_keys(const CheckedCommand& checked) const {
     if (!setting_.rules.has(Feature::kCountedScriptWork)) return 0;
-    const bool is_on_collections = spec.on_collections != nullptr;
+    const bool is_on_collections = checked.spec().is_on_collections();
     if (setting_.rules.has(Feature::kOrdinaryScriptPrices) && !is_on_collections) return 0;
-    if (spec.name == "append") {
-      const std::uint64_t length = map_.length(command.args(1)).value_or(0);
+    if (checked.spec().work == Work::kAppend) {
+      const std::uint64_t length = map_.length(checked.command().args(1)).value_or(0);
       return 2 * std::min(length, kLargestRewrittenBytes);
     }
-    std::uint64_t keys = 0;
-    for_each_key(spec, command, [&keys](const Bytes& /*key*/) { ++keys; });
+    const std::uint64_t keys = checked.count_keys();
     return keys > 1 ? kPricePerFurtherKey * (keys - 1) : 0;
   }
 
   // Nothing interrupts a command, so it begins only if the script can pay for writing all its keys.
   // Otherwise that price ends the script.
-  bool can_pay(const CommandSpec& spec, const Call& call) const {
+  bool can_pay(const Call& call) const {
     if (!setting_.rules.has(Feature::kCountedScriptWork)) return true;
     std::uint64_t expected = call.work;
-    if (spec.write != nullptr) {
-      for_each_key(spec, call.command, [&](const Bytes& /*key*/) { expected += kPricePerWrite; });
-    }
+    if (call.checked.writes()) expected += kPricePerWrite * call.checked.count_keys();
     if (expected <= static_cast<std::uint64_t>(script::hooks::host.work_left)) return true;
     call.work = expected;
     return false;
   }
 
-  void execute(const CommandSpec& spec, const Call& call, Value& reply) {
-    call.work += price_of_keys(spec, call.command);
-    for_each_key(spec, call.command,
-                 [&](const Bytes& key) { call.work += setting_.permit.price_of_key(key); });
-    if (!can_pay(spec, call)) return;
-    if (setting_.publisher != nullptr) setting_.publisher->begin_command(spec.name);
+  void execute(const Call& call, Value& reply) {
+    const CommandSpec& spec = call.checked.spec();
+    call.work += price_of_keys(call.checked);
+    call.checked.for_each_key([&](const Bytes& key, const Use& /*use*/) {
+      call.work += setting_.permit.price_of_key(key);
+    });
+    if (!can_pay(call)) return;
     const std::uint64_t changes = map_.changes();
-    const UnixMs awaited = spec.read != nullptr ? read_at_own_time(map_, spec, call, reply)
-                                                : awaited_by_write(map_, spec, call);
+    const UnixMs awaited =
+        spec.writes() ? awaited_by_write(map_, call) : read_at_own_time(map_, call, reply);
     if (awaited != 0) {
       probe<"script meets an overdue key">();
       setting_.trace->script_awaits = awaited;
-    } else if (spec.write != nullptr) {
-      spec.write(map_, call, reply);
+    } else if (spec.writes()) {
+      run_write(map_, call, reply);
     }
     const bool has_changed = map_.changes() != changes;
     call.work += kPricePerWrite * (map_.changes() - changes);
     RequestTrace::Touches& touches = setting_.trace->scripts;
-    const bool is_of_all = !spec.has_keys() && !spec.has_no_data;
-    touches.reads_all |= is_of_all && spec.read != nullptr;
+    const bool is_of_all = spec.is_on(Target::kAllKeys);
+    touches.reads_all |= is_of_all && !spec.writes();
     writes_all_ |= is_of_all && has_changed;
-    for_each_key(spec, call.command, [&](const Bytes& key) {
+    call.checked.for_each_key([&](const Bytes& key, const Use& use) {
       touches.reads.insert(key);
-      if (has_changed && !only_reads(spec, call.command, key)) writes_.insert(key);
+      if (has_changed && use.effect != Effect::kReads) writes_.insert(key);
     });
   }
 
@@ -220,7 +226,7 @@ bool check_key_count(const Command& command, Value& reply) {
 void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Bytes& source,
                 Value& reply) {
   const std::vector<BytesView> words(call.command.args().begin() + 3, call.command.args().end());
-  const auto keys = static_cast<std::size_t>(declared_keys(call.command));
+  const std::size_t keys = call.checked.count_keys();
   const Keyspace::Trees before = map.save();
   const std::uint64_t changes = map.changes();
   Publisher* const publisher = call.setting.publisher;
@@ -234,11 +240,11 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   probe<"script executed">();
   call.work += outcome.work;
   from_script(outcome.reply, reply);
-  if (outcome.end != End::kNotCompiled && !call.setting.is_replay) {
+  if (outcome.end != ScriptEnd::kNotCompiled && !call.setting.is_replay) {
     call.setting.scripts->keep(digest, source);
   }
-  call.setting.trace->script_met_limit = outcome.end == End::kOverLimit;
-  if (outcome.end == End::kOverLimit || reply.ByteSizeLong() > call.reply_budget) {
+  call.setting.trace->script_met_limit = outcome.end == ScriptEnd::kOverLimit;
+  if (outcome.end == ScriptEnd::kOverLimit || reply.ByteSizeLong() > call.reply_budget) {
     probe<"script undone by a limit">();
     if (publisher != nullptr) publisher->roll_back(messages);
     return map.roll_back(before, changes);
@@ -254,7 +260,7 @@ void load_script(const Call& call, Value& reply) {
   const script::Outcome outcome =
       call.setting.scripts->interpreter().compile(call.setting.rules, source);
   call.work += outcome.work;
-  if (outcome.end != End::kReturned) return set_error(reply, outcome.reply.text);
+  if (outcome.end != ScriptEnd::kReturned) return set_error(reply, outcome.reply.text);
   call.setting.scripts->keep(digest, source);
   reply.set_bulk(digest);
 }
@@ -269,17 +275,26 @@ void flush_scripts(const Call& call, Value& reply) {
   set_ok(reply);
 }
 
+enum class ScriptBy : std::uint8_t { kSource, kDigest };
+
 // If the reply of a script exceeds the call's budget, the script is undone.
+template <ScriptBy kGiven>
 void run_eval(Keyspace& map, const Call& call, Value& reply) {
   constexpr BytesView kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
   const Bytes& given = call.command.args(1);
-  const bool is_named = lower_case(call.command.args(0)) == "evalsha";
+  const bool is_named = kGiven == ScriptBy::kDigest;
   const Bytes digest = is_named ? lower_case(given) : crypto::sha1_hex(given);
   if (!ScriptStore::is_digest(digest)) return set_error(reply, kNoScript);
   if (!check_key_count(call.command, reply) || !check_allowed(call, digest, reply)) return;
-  if (map.unmoved_bytes() > 0) return set_error(reply, kStillMoving);
+  if (map.unmoved_bytes() > 0) return call.meet(Limit::kStillMoving, reply);
   const auto source = is_named ? call.setting.scripts->find(digest) : given;
   source ? run_source(map, call, digest, *source, reply) : set_error(reply, kNoScript);
+}
+
+// The history has to be executable without the cache of scripts.
+void spell_out_script(Command& command, const RequestTrace& trace) {
+  command.set_args(0, "eval");
+  command.set_args(1, trace.sources.at(lower_case(command.args(1))));
 }
 
 void run_script(Keyspace& /*map*/, const Call& call, Value& reply) {
@@ -307,47 +322,32 @@ void run_script(Keyspace& /*map*/, const Call& call, Value& reply) {
   }
 }
 
-constexpr auto kScriptCommands = std::to_array<CommandSpec>({
-    {.name = "eval",
-     .arity = -3,
-     .flags = "noscript stale skip_monitor no_mandatory_keys movablekeys",
-     .categories = "slow scripting",
-     .group = "scripting",
-     .since = "2.6.0",
-     .summary = "Runs a Lua script",
-     .complexity = "Depends on the script",
-     .write = run_eval,
-     .feature = Feature::kScripts,
-     .is_metered = true},
-    {.name = "evalsha",
-     .arity = -3,
-     .flags = "noscript stale skip_monitor no_mandatory_keys movablekeys",
-     .categories = "slow scripting",
-     .group = "scripting",
-     .since = "2.6.0",
-     .summary = "Runs a Lua script that is named by its digest",
-     .complexity = "Depends on the script",
-     .write = run_eval,
-     .feature = Feature::kScripts,
-     .is_metered = true},
-    {.name = "script",
-     .arity = -2,
-     .flags = "noscript",
-     .categories = "slow scripting",
-     .group = "scripting",
-     .since = "2.6.0",
-     .summary = "Loads scripts, looks for them, or forgets them",
-     .complexity = "Depends on the script",
-     .write = run_script,
-     .feature = Feature::kScripts,
-     .is_metered = true,
-     .has_no_data = true,
-     .reply_bytes_per_argument = 384,
-     .subcommands = "exists flush kill load"},
-});
-
 }  // namespace
 
-std::span<const CommandSpec> script_commands() { return kScriptCommands; }
+namespace row {
+
+constexpr Keys kDeclaredKeys = keys_counted_at(2, kReadsAndUpdates, Target::kKeysOfScript);
+
+// clang-format off
+constexpr auto kScriptCommands = std::to_array<CommandSpec>({
+  {"eval", -3, run_eval<ScriptBy::kSource>, Feature::kScripts, kOnScripts,
+   {kNoScript, kStale, kSkipMonitor, kNoMandatoryKeys}, kDeclaredKeys, kLongReply, Work::kMetered,
+   kNoEvent,
+   {"2.6.0", "Depends on the script", "Runs a Lua script"}},
+  {"evalsha", -3, run_eval<ScriptBy::kDigest>, Feature::kScripts, kOnScripts,
+   {kNoScript, kStale, kSkipMonitor, kNoMandatoryKeys}, kDeclaredKeys, kLongReply, Work::kMetered,
+   kNoEvent,
+   {"2.6.0", "Depends on the script", "Runs a Lua script that is named by its digest"},
+   {.rewrite_for_history = spell_out_script}},
+  {"script", -2, run_script, Feature::kScripts, kOnScripts, {kNoScript},
+   on(Target::kNoData), reply_per_argument(384), Work::kMetered, kNoEvent,
+   {"2.6.0", "Depends on the script", "Loads scripts, looks for them, or forgets them"},
+   {.subcommands = "exists flush kill load"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> script_commands() { return row::kScriptCommands; }
 
 }  // namespace steward::kv

@@ -10,12 +10,13 @@
 #include <string_view>
 #include <utility>
 
+#include "service/kv/call.h"
 #include "service/kv/command_groups.h"
-#include "service/kv/command_table.h"
 #include "service/kv/glob.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/reply.h"
-#include "service/kv/request_runner.h"
+#include "service/kv/request_limits.h"
+#include "service/kv/rows.h"
 #include "service/kv/scan_options.h"
 #include "wire/limits.h"
 
@@ -120,7 +121,10 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   const auto cursor = parse_cursor(call.command.args(1));
   if (!cursor) return set_error(reply, kInvalidCursor);
   ScanOptions options;
-  if (!parse_scan_options(call.command, Scanned::kKeys, options, reply)) return;
+  if (!parse_scan_options(call.command, Scanned::kKeys, options, reply)) {
+    if (options.has_long_pattern) call.meet(Limit::kPatternTooLarge, reply);
+    return;
+  }
   Values& parts = *reply.mutable_array();
   Value& next = *parts.add_values();
   Values& keys = *parts.add_values()->mutable_array();
@@ -157,14 +161,27 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   next.set_bulk(std::to_string(goes_on_at));
 }
 
+void refine_scan(const Command& command, Rules /*rules*/, Form& form) {
+  ScanOptions options;
+  Value error;
+  if (parse_scan_options(command, Scanned::kKeys, options, error)) {
+    form.searched_prefix = literal_prefix(options.pattern);
+  }
+}
+
+void refine_keys(const Command& command, Rules /*rules*/, Form& form) {
+  form.searched_prefix = literal_prefix(BytesView(command.args(1)).substr(0, limits::kMaxKeyBytes));
+}
+
 void run_keys(const Keyspace& map, const Call& call, Value& reply) {
   if (call.command.args(1).size() > limits::kMaxKeyBytes) {
-    return set_error(reply, kPatternTooLarge);
+    return call.meet(Limit::kPatternTooLarge, reply);
   }
   Values& keys = *reply.mutable_array();
   std::size_t bytes = 0;
   Search search(map, call.command.args(1), call);
-  if (search.least_work(map.size()) > call.search_budget) return set_error(reply, kSearchTooLong);
+  if (search.least_work(map.size()) > call.search_budget)
+    return call.meet(Limit::kSearchTooLong, reply);
   const std::uint64_t work_before = call.work;
   const auto is_too_long = [&] { return call.work - work_before > call.search_budget; };
   std::uint64_t last = 0;
@@ -178,34 +195,28 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
     bytes += key.name.size();
     return true;
   });
-  if (is_too_long()) set_error(reply, kSearchTooLong);
+  if (is_too_long()) call.meet(Limit::kSearchTooLong, reply);
 }
-
-constexpr auto kSearchCommands = std::to_array<CommandSpec>({
-    {.name = "keys",
-     .arity = 2,
-     .flags = "readonly",
-     .categories = "keyspace read slow dangerous",
-     .group = "generic",
-     .since = "1.0.0",
-     .summary = "Returns every key that matches a pattern",
-     .complexity = "O(N) in the number of keys",
-     .searches = true,
-     .read = run_keys},
-    {.name = "scan",
-     .arity = -2,
-     .flags = "readonly",
-     .categories = "keyspace read slow",
-     .group = "generic",
-     .since = "2.8.0",
-     .summary = "Returns the keys, a part with each call",
-     .complexity = "O(N) for a whole iteration",
-     .searches = true,
-     .read = run_scan},
-});
 
 }  // namespace
 
-std::span<const CommandSpec> search_commands() { return kSearchCommands; }
+namespace row {
+
+// clang-format off
+constexpr auto kSearchCommands = std::to_array<CommandSpec>({
+  {"keys", 2, run_keys, kInEveryVersion, kOnKeys + Category::kDangerous, {kReadOnly},
+   on(Target::kAllKeys), kLongReply, Work::kSearchOfAllKeys, kNoEvent,
+   {"1.0.0", "O(N) in the number of keys", "Returns every key that matches a pattern"},
+   {.refine = refine_keys}},
+  {"scan", -2, run_scan, kInEveryVersion, kOnKeys, {kReadOnly},
+   on(Target::kAllKeys), kLongReply, Work::kSearchOfSomeKeys, kNoEvent,
+   {"2.8.0", "O(N) for a whole iteration", "Returns the keys, a part with each call"},
+   {.refine = refine_scan}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> search_commands() { return row::kSearchCommands; }
 
 }  // namespace steward::kv

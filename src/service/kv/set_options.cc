@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "service/kv/command_table.h"
 #include "service/kv/reply.h"
+#include "service/kv/words.h"
 
 namespace steward::kv {
 namespace {
@@ -76,12 +76,6 @@ std::optional<SetOptions> parse_getex_options(const Command& command) {
     }
   }
   return options;
-}
-
-bool replaces_blindly(const CommandSpec& spec, const Command& command, Rules rules) {
-  if (spec.name != "set") return spec.name == "mset" || spec.name.ends_with("setex");
-  const auto options = parse_set_options(command, rules);
-  return options && !options->is_conditional() && !options->get && !options->keeps_deadline;
 }
 
 UnixMs time_of(const Keyspace& map, const Call& call) {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "service/kv/command_spec.h"
+#include "service/kv/call.h"
 #include "service/kv/keyspace.h"
 
 namespace steward::kv {
@@ -32,9 +32,6 @@ struct SetOptions {
 // Both return nullopt for a syntax error. The options point into the command.
 std::optional<SetOptions> parse_set_options(const Command& command, Rules rules);
 std::optional<SetOptions> parse_getex_options(const Command& command);
-
-// Whether it stores a value and a deadline, or none, without looking at what was there.
-bool replaces_blindly(const CommandSpec& spec, const Command& command, Rules rules);
 
 // The later of agreed time, which may lag, and the client's.
 UnixMs time_of(const Keyspace& map, const Call& call);

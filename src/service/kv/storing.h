@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "service/kv/command_spec.h"
+#include "service/kv/call.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/reply.h"
 
@@ -21,21 +21,22 @@ inline bool check_string(const Keyspace& map, const Call& call, Value& reply) {
 }
 
 // The keys keep their deadlines. On failure the reply says why.
-inline bool store(Keyspace& map, std::span<const Keyspace::Pair> pairs, Value& reply) {
-  if (!map.has_room(pairs)) return set_error(reply, kOutOfMemory), false;
-  if (!map.put(pairs)) return set_error(reply, kPageFull), false;
+inline bool store(Keyspace& map, const Call& call, std::span<const Keyspace::Pair> pairs,
+                  Value& reply) {
+  if (!map.has_room(pairs)) return call.meet(Limit::kOutOfMemory, reply), false;
+  if (!map.put(pairs)) return call.meet(Limit::kPageFull, reply), false;
   return true;
 }
 
-inline bool store(Keyspace& map, BytesView key, BytesView value, Value& reply) {
-  const Keyspace::Pair pair{key, value};
-  return store(map, {&pair, 1}, reply);
+inline bool store(Keyspace& map, const Call& call, BytesView value, Value& reply) {
+  const Keyspace::Pair pair{key_of(call), value};
+  return store(map, call, std::span(&pair, 1), reply);
 }
 
 // The same, but the key loses its deadline.
-inline bool replace(Keyspace& map, BytesView key, BytesView value, Value& reply) {
-  if (!store(map, key, value, reply)) return false;
-  map.set_deadline(key, std::nullopt);
+inline bool replace(Keyspace& map, const Call& call, BytesView value, Value& reply) {
+  if (!store(map, call, value, reply)) return false;
+  map.set_deadline(key_of(call), std::nullopt);
   return true;
 }
 

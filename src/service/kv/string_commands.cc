@@ -12,8 +12,10 @@
 #include "service/kv/command_groups.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/reply.h"
+#include "service/kv/rows.h"
 #include "service/kv/set_options.h"
 #include "service/kv/storing.h"
+#include "service/kv/words.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -34,7 +36,8 @@ bool condition_holds(const Keyspace& map, BytesView key, const SetOptions& optio
 
 void run_get(const Keyspace& map, const Call& call, Value& reply) {
   if (!check_string(map, call, reply)) return;
-  if (encoded_bytes(map, key_of(call)) > call.reply_budget) return set_error(reply, kReplyTooLarge);
+  if (encoded_bytes(map, key_of(call)) > call.reply_budget)
+    return call.meet(Limit::kReplyTooLarge, reply);
   set_value(reply, map.get(key_of(call)));
 }
 
@@ -44,7 +47,7 @@ void run_mget(const Keyspace& map, const Call& call, Value& reply) {
     const Bytes& key = call.command.args(i);
     bytes += field_bytes(map.is_collection(key) ? field_bytes(0) : encoded_bytes(map, key));
   }
-  if (field_bytes(bytes) > call.reply_budget) return set_error(reply, kReplyTooLarge);
+  if (field_bytes(bytes) > call.reply_budget) return call.meet(Limit::kReplyTooLarge, reply);
   Values& values = *reply.mutable_array();
   for (int i = 1; i < call.command.args_size(); ++i) {
     const Bytes& key = call.command.args(i);
@@ -75,6 +78,29 @@ void run_getrange(const Keyspace& map, const Call& call, Value& reply) {
   reply.set_bulk(is_empty ? Bytes() : value.substr(first, last - first + 1));
 }
 
+void refine_set(const Command& command, Rules rules, Form& form) {
+  if (command.args_size() == 3) return;
+  // Reservations are replicated, and they count this word even where it is not an option.
+  const auto is_get = [](const Bytes& word) {
+    return word.size() == 3 && lower_case(word) == "get";
+  };
+  if (std::any_of(command.args().begin() + 3, command.args().end(), is_get)) {
+    form.reply = row::kValuesReply;
+  }
+  Use& use = form.of_first_key;
+  use.effect = Effect::kUpdates;
+  const auto options = parse_set_options(command, Rules::newest());
+  if (!options) return;
+  const bool compares = options->only_equal_to != nullptr;
+  form.is_newer = compares || options->time != nullptr || options->keeps_deadline;
+  use.needs.read = options->get || compares;
+  if (options->is_conditional()) {
+    use.declines = options->only_new && options->get ? Declines::kWithValue : Declines::kWithNull;
+  } else if (!options->get && !options->keeps_deadline && rules.has(Feature::kExpiry)) {
+    use.effect = Effect::kOverwrites;
+  }
+}
+
 void run_set(Keyspace& map, const Call& call, Value& reply) {
   const auto options = parse_set_options(call.command, call.setting.rules);
   if (!options) return set_error(reply, kSyntaxError);
@@ -88,7 +114,7 @@ void run_set(Keyspace& map, const Call& call, Value& reply) {
   const bool refused = !condition_holds(map, key_of(call), *options);
   if (options->get || refused)
     set_value(reply, options->get ? map.get(key_of(call)) : std::nullopt);
-  if (refused || !store(map, key_of(call), call.command.args(2), reply)) return;
+  if (refused || !store(map, call, call.command.args(2), reply)) return;
   if (deadline) {
     expire_at(map, call, *deadline);
   } else if (!options->keeps_deadline) {
@@ -99,13 +125,13 @@ void run_set(Keyspace& map, const Call& call, Value& reply) {
 
 void run_setnx(Keyspace& map, const Call& call, Value& reply) {
   if (map.length(key_of(call))) return set_integer(reply, 0);
-  if (store(map, key_of(call), call.command.args(2), reply)) set_integer(reply, 1);
+  if (store(map, call, call.command.args(2), reply)) set_integer(reply, 1);
 }
 
 void run_getset(Keyspace& map, const Call& call, Value& reply) {
   if (!check_string(map, call, reply)) return;
   set_value(reply, map.get(key_of(call)));
-  replace(map, key_of(call), call.command.args(2), reply);
+  replace(map, call, call.command.args(2), reply);
 }
 
 void run_mset(Keyspace& map, const Call& call, Value& reply) {
@@ -116,7 +142,7 @@ void run_mset(Keyspace& map, const Call& call, Value& reply) {
   for (int i = 1; i < call.command.args_size(); i += 2) {
     pairs.emplace_back(call.command.args(i), call.command.args(i + 1));
   }
-  if (!store(map, pairs, reply)) return;
+  if (!store(map, call, pairs, reply)) return;
   for (const auto& [key, value] : pairs) map.set_deadline(key, std::nullopt);
   set_ok(reply);
 }
@@ -137,10 +163,10 @@ void run_append(Keyspace& map, const Call& call, Value& reply) {
   const auto length = map.length(key_of(call));
   const Bytes& suffix = call.command.args(2);
   const std::size_t size = length.value_or(0) + suffix.size();
-  if (size > limits::kMaxValueBytes) return set_error(reply, kValueTooLarge);
+  if (size > limits::kMaxValueBytes) return call.meet(Limit::kValueTooLarge, reply);
   const std::size_t added = suffix.size() + (length ? 0 : key_of(call).size());
-  if (!map.has_room(added)) return set_error(reply, kOutOfMemory);
-  if (!map.append(key_of(call), suffix)) return set_error(reply, kPageFull);
+  if (!map.has_room(added)) return call.meet(Limit::kOutOfMemory, reply);
+  if (!map.append(key_of(call), suffix)) return call.meet(Limit::kPageFull, reply);
   set_integer(reply, static_cast<std::int64_t>(size));
 }
 
@@ -154,12 +180,12 @@ void run_setrange(Keyspace& map, const Call& call, Value& reply) {
     return set_integer(reply, static_cast<std::int64_t>(map.length(key_of(call)).value_or(0)));
   }
   const auto first = static_cast<std::size_t>(*offset);
-  if (first + part.size() > limits::kMaxValueBytes) return set_error(reply, kValueTooLarge);
+  if (first + part.size() > limits::kMaxValueBytes) return call.meet(Limit::kValueTooLarge, reply);
   Bytes value = map.get(key_of(call)).value_or("");
   value.resize(std::max(value.size(), first + part.size()));
   value.replace(first, part.size(), part);
   charge_for_value(call, value.size());
-  if (store(map, key_of(call), value, reply)) set_integer(reply, std::ssize(value));
+  if (store(map, call, value, reply)) set_integer(reply, std::ssize(value));
 }
 
 void run_getdel(Keyspace& map, const Call& call, Value& reply) {
@@ -174,163 +200,66 @@ void run_delifeq(Keyspace& map, const Call& call, Value& reply) {
   set_integer(reply, is_equal && map.erase(key_of(call)) ? 1 : 0);
 }
 
-constexpr auto kStringCommands = std::to_array<CommandSpec>({
-    one_key({.name = "append",
-             .arity = 3,
-             .flags = "write denyoom fast",
-             .categories = "write string fast",
-             .key_access = "RW insert",
-             .group = "string",
-             .since = "2.0.0",
-             .summary = "Adds bytes to the end of a value; a missing key counts as empty",
-             .complexity = "O(N) in the length of what is added",
-             .write = run_append}),
-    one_key({.name = "delifeq",
-             .arity = 3,
-             .flags = "write fast",
-             .categories = "write string fast",
-             .key_access = "RM delete",
-             .group = "string",
-             .since = "9.0.0",
-             .summary = "Deletes a key if it has this value",
-             .complexity = "O(log N)",
-             .write = run_delifeq,
-             .feature = Feature::kConditionalWrites}),
-    one_key({.name = "get",
-             .arity = 2,
-             .flags = "readonly fast",
-             .categories = "read string fast",
-             .key_access = "RO access",
-             .group = "string",
-             .since = "1.0.0",
-             .summary = "Returns the value of a key",
-             .complexity = "O(log N)",
-             .read = run_get}),
-    many_keys(
-        {.name = "getany",
-         .arity = -2,
-         .flags = "readonly fast",
-         .categories = "read string fast",
-         .key_access = "RO access",
-         .group = "string",
-         .since = "7.0.0",
-         .summary = "Returns the values of several keys, of which the next write needs only one",
-         .complexity = "O(M log N) for M keys",
-         .read = run_mget,
-         .feature = Feature::kAlternativeReads},
-        1),
-    one_key({.name = "getdel",
-             .arity = 2,
-             .flags = "write fast",
-             .categories = "write string fast",
-             .key_access = "RW access delete",
-             .group = "string",
-             .since = "6.2.0",
-             .summary = "Returns the value of a key and deletes the key",
-             .complexity = "O(log N)",
-             .write = run_getdel}),
-    one_key({.name = "getrange",
-             .arity = 4,
-             .flags = "readonly",
-             .categories = "read string slow",
-             .key_access = "RO access",
-             .group = "string",
-             .since = "2.4.0",
-             .summary = "Returns a part of a value",
-             .complexity = "O(N) in the length of the value",
-             .read = run_getrange,
-             .feature = Feature::kMoreKeyCommands,
-             .is_metered = true}),
-    one_key({.name = "getset",
-             .arity = 3,
-             .flags = "write denyoom fast",
-             .categories = "write string fast",
-             .key_access = "RW access update",
-             .group = "string",
-             .since = "1.0.0",
-             .summary = "Sets a value and returns the one before it",
-             .complexity = "O(log N)",
-             .write = run_getset}),
-    many_keys({.name = "mget",
-               .arity = -2,
-               .flags = "readonly fast",
-               .categories = "read string fast",
-               .key_access = "RO access",
-               .group = "string",
-               .since = "1.0.0",
-               .summary = "Returns the values of several keys",
-               .complexity = "O(M log N) for M keys",
-               .read = run_mget},
-              1),
-    many_keys({.name = "mset",
-               .arity = -3,
-               .flags = "write denyoom",
-               .categories = "write string slow",
-               .key_access = "OW update",
-               .group = "string",
-               .since = "1.0.1",
-               .summary = "Sets several keys at once",
-               .complexity = "O(M log N) for M keys",
-               .write = run_mset},
-              2),
-    many_keys({.name = "msetnx",
-               .arity = -3,
-               .flags = "write denyoom",
-               .categories = "write string slow",
-               .key_access = "OW insert",
-               .group = "string",
-               .since = "1.0.1",
-               .summary = "Sets several keys if none of them exists",
-               .complexity = "O(M log N) for M keys",
-               .write = run_msetnx,
-               .feature = Feature::kMoreKeyCommands},
-              2),
-    one_key({.name = "set",
-             .arity = -3,
-             .flags = "write denyoom",
-             .categories = "write string slow",
-             .key_access = "RW access update variable_flags",
-             .group = "string",
-             .since = "1.0.0",
-             .summary = "Sets the value of a key",
-             .complexity = "O(log N)",
-             .write = run_set}),
-    one_key({.name = "setnx",
-             .arity = 3,
-             .flags = "write denyoom fast",
-             .categories = "write string fast",
-             .key_access = "OW insert",
-             .group = "string",
-             .since = "1.0.0",
-             .summary = "Sets a value only if the key does not exist",
-             .complexity = "O(log N)",
-             .write = run_setnx}),
-    one_key({.name = "setrange",
-             .arity = 4,
-             .flags = "write denyoom",
-             .categories = "write string slow",
-             .key_access = "RW update",
-             .group = "string",
-             .since = "2.2.0",
-             .summary = "Overwrites a part of a value",
-             .complexity = "O(N) in the length of the value",
-             .write = run_setrange,
-             .feature = Feature::kMoreKeyCommands,
-             .is_metered = true}),
-    one_key({.name = "strlen",
-             .arity = 2,
-             .flags = "readonly fast",
-             .categories = "read string fast",
-             .key_access = "RO",
-             .group = "string",
-             .since = "2.2.0",
-             .summary = "Returns the length of a value",
-             .complexity = "O(log N)",
-             .read = run_strlen}),
-});
-
 }  // namespace
 
-std::span<const CommandSpec> string_commands() { return kStringCommands; }
+namespace row {
+
+constexpr Use kCreates{Effect::kUpdates, {.write = true}, "OW insert", Declines::kWithZero};
+constexpr Use kDeletesIfEqual{Effect::kUpdates, kReadAndWrite, "RM delete"};
+constexpr Use kTakes{Effect::kTakes, kReadAndWrite, "RW access delete", Declines::kWithNull};
+constexpr Use kSets{Effect::kOverwrites, {.write = true}, "RW access update variable_flags"};
+
+// clang-format off
+constexpr auto kStringCommands = std::to_array<CommandSpec>({
+  {"append", 3, run_append, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+   one_key(kInserts), kShortReply, Work::kAppend, event("append"),
+   {"2.0.0", "O(N) in the length of what is added",
+    "Adds bytes to the end of a value; a missing key counts as empty"}},
+  {"delifeq", 3, run_delifeq, Feature::kConditionalWrites, kOnStrings, {kWrite, kFast},
+   one_key(kDeletesIfEqual), kShortReply, Work::kPlain, kNoEvent,
+   {"9.0.0", "O(log N)", "Deletes a key if it has this value"}},
+  {"get", 2, run_get, kInEveryVersion, kOnStrings, {kReadOnly, kFast},
+   one_key(kReads), kValuesReply, Work::kPlain, kNoEvent,
+   {"1.0.0", "O(log N)", "Returns the value of a key"}},
+  {"getany", -2, run_mget, Feature::kAlternativeReads, kOnStrings, {kReadOnly, kFast},
+   many_keys(kReads, Target::kAlternativeKeys), kValuesReply, Work::kPlain, kNoEvent,
+   {"7.0.0", "O(M log N) for M keys",
+    "Returns the values of several keys, of which the next write needs only one"}},
+  {"getdel", 2, run_getdel, kInEveryVersion, kOnStrings, {kWrite, kFast},
+   one_key(kTakes), kValuesReply, Work::kPlain, kNoEvent,
+   {"6.2.0", "O(log N)", "Returns the value of a key and deletes the key"}},
+  {"getrange", 4, run_getrange, Feature::kMoreKeyCommands, kOnStrings, {kReadOnly},
+   one_key(kReads), kValuesReply, Work::kMetered, kNoEvent,
+   {"2.4.0", "O(N) in the length of the value", "Returns a part of a value"}},
+  {"getset", 3, run_getset, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+   one_key(kReadsAndUpdates), kValuesReply, Work::kPlain, event("set"),
+   {"1.0.0", "O(log N)", "Sets a value and returns the one before it"}},
+  {"mget", -2, run_mget, kInEveryVersion, kOnStrings, {kReadOnly, kFast},
+   many_keys(kReads), kValuesReply, Work::kPlain, kNoEvent,
+   {"1.0.0", "O(M log N) for M keys", "Returns the values of several keys"}},
+  {"mset", -3, run_mset, kInEveryVersion, kOnStrings, {kWrite, kDenyOom},
+   keys_with_values(kOverwrites), kShortReply, Work::kPlain, event("set"),
+   {"1.0.1", "O(M log N) for M keys", "Sets several keys at once"}},
+  {"msetnx", -3, run_msetnx, Feature::kMoreKeyCommands, kOnStrings, {kWrite, kDenyOom},
+   keys_with_values(kCreates), kShortReply, Work::kPlain, event("set"),
+   {"1.0.1", "O(M log N) for M keys", "Sets several keys if none of them exists"}},
+  {"set", -3, run_set, kInEveryVersion, kOnStrings, {kWrite, kDenyOom},
+   one_key(kSets), kShortReply, Work::kPlain, event("set"),
+   {"1.0.0", "O(log N)", "Sets the value of a key"}, {.refine = refine_set}},
+  {"setnx", 3, run_setnx, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+   one_key(kCreates), kShortReply, Work::kPlain, event("set"),
+   {"1.0.0", "O(log N)", "Sets a value only if the key does not exist"}},
+  {"setrange", 4, run_setrange, Feature::kMoreKeyCommands, kOnStrings, {kWrite, kDenyOom},
+   one_key(kUpdates), kShortReply, Work::kMetered, event("setrange"),
+   {"2.2.0", "O(N) in the length of the value", "Overwrites a part of a value"}},
+  {"strlen", 2, run_strlen, kInEveryVersion, kOnStrings, {kReadOnly, kFast},
+   one_key(kInspects), kShortReply, Work::kPlain, kNoEvent,
+   {"2.2.0", "O(log N)", "Returns the length of a value"}},
+});
+// clang-format on
+
+}  // namespace row
+
+std::span<const CommandSpec> string_commands() { return row::kStringCommands; }
 
 }  // namespace steward::kv

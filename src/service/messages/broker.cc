@@ -7,7 +7,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "service/kv/request_runner.h"
+#include "service/kv/request_limits.h"
 #include "service/messages/topic_limits.h"
 #include "wire/signals.h"
 
@@ -41,7 +41,7 @@ Registered refuse_all(const Registration& registration, std::string_view error) 
 
 std::optional<std::string> why_forbidden(const Topic& topic, const Broker::Caller& caller) {
   if (const auto error = check_topic(topic)) return std::string(*error);
-  const auto refusal = caller.rules.permit(caller.client, topic.login()).check(topic);
+  const auto refusal = check_permission(caller.rules.permit(caller.client, topic.login()), topic);
   if (!refusal) return std::nullopt;
   ++caller.refusals;
   return error_of(*refusal);
@@ -51,7 +51,7 @@ bool begins_watch(const Registration& registration, const Broker::Caller& caller
   return std::ranges::any_of(registration.changes(), [&caller](const Subscription& one) {
     const Topic& topic = one.topic();
     return topic.kind() == Topic::PREFIX && !check_topic(topic) &&
-           !caller.rules.permit(caller.client, topic.login()).check(topic);
+           !check_permission(caller.rules.permit(caller.client, topic.login()), topic);
   });
 }
 
@@ -228,7 +228,8 @@ void Broker::revoke_forbidden(const RuleTable& rules) {
   for (const auto& [slot, entry] : followers_.all()) {
     for (const auto& [id, one] : entry.subscriptions) {
       const Permit permit = rules.permit(entry.head.client(), one.topic().login());
-      if (!one.is_revoked() && permit.check(one.topic())) forbidden.emplace_back(slot, one);
+      if (!one.is_revoked() && check_permission(permit, one.topic()))
+        forbidden.emplace_back(slot, one);
     }
   }
   for (auto& [slot, subscription] : forbidden) {

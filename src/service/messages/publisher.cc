@@ -1,5 +1,6 @@
 #include "service/messages/publisher.h"
 
+#include "common/check.h"
 #include "common/probe.h"
 
 namespace steward::kv {
@@ -7,11 +8,6 @@ namespace {
 
 // Every other write has paid for the whole value, with the size of its request or with work.
 constexpr std::size_t kLongestAppendedValue = 256;
-
-std::string_view event_of_string_command(std::string_view command) {
-  if (has_word("append setrange incrbyfloat", command)) return command;
-  return command.starts_with("incr") || command.starts_with("decr") ? "incrby" : "set";
-}
 
 }  // namespace
 
@@ -40,7 +36,7 @@ void Publisher::on_write(Write write, BytesView key, BytesView value) {
     case Write::kBeforeStore:
       if (map_.has_expired(key)) on_expired(key);
       // Redis deletes the target of these commands first, so it is new in any case.
-      if (events_.has('n') && (!map_.length(key) || has_word("copy rename", command_))) {
+      if (events_.has('n') && (!map_.length(key) || transfers_key())) {
         notify('n', "new", key);
       }
       return;
@@ -53,10 +49,10 @@ void Publisher::on_write(Write write, BytesView key, BytesView value) {
     case Write::kExpire:
       return on_expired(key);
     case Write::kSetDeadline:
-      if (!has_word("copy rename renamenx", command_)) notify('g', "expire", key);
+      if (!transfers_key()) notify('g', "expire", key);
       return;
     case Write::kDropDeadline:
-      if (has_word("persist getex", command_)) notify('g', "persist", key);
+      if (event_.kind == Event::Kind::kPersist) notify('g', "persist", key);
       return;
     case Write::kClear:
       if (broker_.topics().has_prefixes()) add(Message::FLUSHED, {});
@@ -85,18 +81,19 @@ void Publisher::on_stored(Write write, BytesView key, BytesView value) {
       change.set_value(map_.get(key).value_or(""));
     }
   }
-  if (command_.starts_with("rename")) {
+  if (event_.kind == Event::Kind::kRename) {
     renamed_to_ = key;  // Redis tells of the old name first.
-  } else if (command_ == "copy") {
+  } else if (event_.kind == Event::Kind::kCopy) {
     notify('g', "copy_to", key);
   } else if (write != Write::kPutCollection) {
-    notify('$', event_of_string_command(command_), key);
+    STEWARD_CHECK(event_.kind == Event::Kind::kNamed);
+    notify('$', event_.name, key);
   }
 }
 
 void Publisher::on_erased(BytesView key) {
   if (broker_.topics().wants_key(key)) add(Message::DELETED, key);
-  if (!command_.starts_with("rename")) return notify('g', "del", key);
+  if (event_.kind != Event::Kind::kRename) return notify('g', "del", key);
   notify('g', "rename_from", key);
   notify('g', "rename_to", renamed_to_);
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "service/kv/command_spec.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/write_observer.h"
 #include "service/messages/broker.h"
@@ -21,8 +22,7 @@ class Publisher final : private WriteObserver {
   Publisher(const Publisher&) = delete;
   Publisher& operator=(const Publisher&) = delete;
 
-  // The names of events depend on the command. `name` is that of its row.
-  void begin_command(std::string_view name) { command_ = name; }
+  void begin_command(Event event) { event_ = event; }
   // Returns the number of receivers.
   std::uint64_t publish(BytesView channel, BytesView value, Rules rules, std::uint64_t& work);
   void set_events(KeyspaceEvents events) { events_ = events; }
@@ -36,6 +36,9 @@ class Publisher final : private WriteObserver {
  private:
   void on_write(Write write, BytesView key, BytesView value) override;
   void on_event(BytesView key, KeyType type, std::string_view event) override;
+  bool transfers_key() const {
+    return event_.kind == Event::Kind::kCopy || event_.kind == Event::Kind::kRename;
+  }
   void wake_waiters(BytesView key, BytesView new_type);
   void on_stored(Write write, BytesView key, BytesView value);
   void on_erased(BytesView key);
@@ -46,7 +49,7 @@ class Publisher final : private WriteObserver {
   Keyspace& map_;
   Broker& broker_;
   KeyspaceEvents events_;
-  std::string_view command_;
+  Event event_{Event::Kind::kNone};  // It is from the row of the running command.
   Bytes renamed_to_;
   std::vector<Message> messages_;
 };

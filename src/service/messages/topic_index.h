@@ -1,5 +1,5 @@
 // Finds the subscriptions that match a channel or a key. It follows from the followers' pages, and
-// is not stored. Work is counted as in request_runner.h. Not thread-safe.
+// is not stored. Work is counted as in request_limits.h. Not thread-safe.
 #pragma once
 
 #include <array>

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "common/time.h"
+#include "service/access/permit.h"
 #include "service/messages/messages.pb.h"
 #include "wire/limits.h"
 
@@ -38,6 +39,13 @@ inline std::optional<std::string_view> check_topic(const Topic& topic) {
   }
   if (topic.name().size() > kMaxChannelBytes) return kChannelTooLong;
   return std::nullopt;
+}
+
+inline std::optional<Refusal> check_permission(const Permit& permit, const Topic& topic) {
+  if (topic.kind() == Topic::KEY) return permit.check_wait(topic.name());
+  if (topic.kind() == Topic::PREFIX) return permit.check_watch(topic.name());
+  if (topic.kind() == Topic::PATTERN) return permit.check_psubscribe(topic.name());
+  return permit.check_subscribe(topic.name());
 }
 
 }  // namespace steward::kv

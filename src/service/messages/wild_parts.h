@@ -36,7 +36,7 @@ struct WildShape {
   bool is_infix = false;  // The part is a star, the tail, and another star.
 };
 
-// Finds the wild parts that match a text. Work is counted as in request_runner.h.
+// Finds the wild parts that match a text. Work is counted as in request_limits.h.
 class WildIndex {
  public:
   using Ref = std::pair<std::uint32_t, std::uint64_t>;  // as in TopicIndex

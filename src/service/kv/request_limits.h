@@ -1,0 +1,24 @@
+// The limits of a request (docs/protocols/clients.md#limits-on-results-and-work). The results of
+// updates depend on them, so they change only with a feature.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "wire/limits.h"
+
+namespace steward::kv {
+
+// More commands in one request are refused: the shortest replies of all must fit into one result.
+inline constexpr int kMaxRequestCommands = 1 << 16;
+// The provenance log keeps the source of each script in place of its digest.
+inline constexpr std::size_t kMaxKeptRequestBytes = limits::kMaxUpdateBytes + (1 << 20);
+
+// Work is counted in units of about a nanosecond; the handlers have the prices.
+// No further search or metered command begins in a pipeline that has cost so much.
+inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
+// The same for a transaction, and for all updates of one client key in one batch. It is also the
+// most that one KEYS may cost in a request with a reservation.
+inline constexpr std::uint64_t kMaxBatchWork = 16'000'000;
+
+}  // namespace steward::kv
