@@ -1,11 +1,11 @@
 steward_library(gateway
   SOURCES access.cc buffers.cc client.cc connection.cc users.cc describe.cc event_loop.cc exposure.cc
     foreign.cc gateway.cc keys_in_pieces.cc load.cc local_commands.cc open_files.cc passwords.cc resp.cc
-    measure.cc packer.cc revocation.cc scheduler.cc stream.cc tls.cc watched_keys.cc replies.cc
+    measure.cc packer.cc revocation.cc scheduler.cc socket_stream.cc tls.cc watched_keys.cc replies.cc
     colliding_arguments.cc log_follower.cc acl_commands.cc acl_log.cc backlog.cc command_guard.cc
     config_commands.cc fan_out.cc login_commands.cc logins.cc outbox.cc password_checker.cc
     reply_slots.cc rules_watch.cc subscriber.cc blocking_pop.cc key_waiters.cc selection.cc
-    popped_elements.cc element_returns.cc outstanding_pops.cc
+    popped_elements.cc element_returns.cc outstanding_pops.cc asio_host.cc common.cc
   DEPS steward_common steward_crypto steward_service steward_connect steward_net OpenSSL::SSL
     Boost::headers HEADERS net JOINED)
 target_compile_definitions(steward_gateway PRIVATE STEWARD_VERSION="${PROJECT_VERSION}")

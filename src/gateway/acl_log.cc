@@ -29,8 +29,8 @@ void AclLog::add(const kv::Refusal& refusal, BytesView user, const Session& sess
   Entry entry{
       {kReasonNames.at(reason), refusal.in_script() ? "lua" : outer,
        refusal.object().substr(0, kLoggedNameBytes), Bytes(user.substr(0, kLoggedNameBytes))},
-      describe_session(session, kLoggedNameBytes),
-      Clock::now()};
+      describe_session(session, host_.now(), kLoggedNameBytes),
+      host_.now()};
   const auto equal = std::ranges::find(entries_, entry.subject, &Entry::subject);
   if (equal != entries_.end() && entry.time - equal->time < kGroupingTime) {
     entry.count += equal->count;
@@ -70,7 +70,7 @@ Bytes AclLog::run(const kv::Command& command, Protocol protocol) {
   return out;
 }
 
-void AclLog::write(const Entry& entry, Protocol protocol, Bytes& out) {
+void AclLog::write(const Entry& entry, Protocol protocol, Bytes& out) const {
   const auto field = [&out](std::string_view name, BytesView value) {
     write_bulk(name, out);
     write_bulk(value, out);
@@ -84,7 +84,7 @@ void AclLog::write(const Entry& entry, Protocol protocol, Bytes& out) {
   field("username", entry.subject.user);
   write_bulk("age-seconds", out);
   const std::string age =
-      fmt::format("{:.3f}", std::chrono::duration<double>(Clock::now() - entry.time).count());
+      fmt::format("{:.3f}", std::chrono::duration<double>(host_.now() - entry.time).count());
   if (protocol == Protocol::kResp3) {
     out += "," + age + "\r\n";
   } else {

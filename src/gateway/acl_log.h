@@ -3,13 +3,13 @@
 #pragma once
 
 #include <array>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <string>
 #include <string_view>
 
+#include "gateway/host.h"
 #include "gateway/resp.h"
 #include "service/access/access.pb.h"
 
@@ -20,6 +20,8 @@ struct Session;
 class AclLog {
  public:
   static constexpr std::size_t kMostEntries = 128;  // as in Redis
+
+  explicit AclLog(const Host& host) : host_(host) {}
 
   void add(const kv::Refusal& refusal, BytesView user, const Session& session, bool in_transaction);
   // Adds what the servers have refused.
@@ -44,12 +46,13 @@ class AclLog {
   struct Entry {
     Subject subject;
     std::string client;
-    std::chrono::steady_clock::time_point time;
+    Instant time;
     std::uint64_t count = 1;
   };
 
-  static void write(const Entry& entry, Protocol protocol, Bytes& out);
+  void write(const Entry& entry, Protocol protocol, Bytes& out) const;
 
+  const Host& host_;
   std::deque<Entry> entries_;  // The newest is first.
   std::array<std::uint64_t, kv::Refusal::Reason_ARRAYSIZE> counts_{};
 };

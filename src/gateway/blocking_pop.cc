@@ -30,7 +30,7 @@ bool BlockingPop::begin(const kv::CommandSpec& spec, const kv::Command& command)
   const auto timeout = kv::timeout_of(spec, command);
   if (!timeout.ok()) return false;
   const std::chrono::milliseconds limit(std::min(*timeout, kCenturyMs));
-  begun_at_ = Clock::now();
+  begun_at_ = shared_.host.now();
   if (limit > 0ms) deadline_ = begun_at_ + limit;
   if (shared_.fan_out) id_ = shared_.fan_out->waiters().next_id();
   spec_ = &spec;
@@ -93,7 +93,8 @@ void BlockingPop::join_waiters() {
 }
 
 bool BlockingPop::has_waited() const {
-  return session_.is_blocked || (state_ != State::kNone && Clock::now() - begun_at_ >= kPromptPop);
+  return session_.is_blocked ||
+         (state_ != State::kNone && shared_.host.now() - begun_at_ >= kPromptPop);
 }
 
 std::optional<kv::Value> BlockingPop::give_up() {

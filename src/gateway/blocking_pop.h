@@ -49,7 +49,7 @@ class BlockingPop {
   std::optional<kv::Value> give_up();
   std::optional<kv::Command> next_attempt();
   // The connection needs a turn at this time.
-  std::optional<Clock::time_point> deadline() const { return deadline_; }
+  std::optional<Instant> deadline() const { return deadline_; }
   // From now on, pops give up with this error.
   void refuse_to_wait(std::string error) { refusal_ = std::move(error); }
   // The client does not read its replies, which must not delay the other waiters.
@@ -60,7 +60,7 @@ class BlockingPop {
  private:
   enum class State : std::uint8_t { kNone, kReading, kFound, kPopping, kAsleep };
 
-  bool is_overdue() const { return deadline_ && Clock::now() >= *deadline_; }
+  bool is_overdue() const { return deadline_ && shared_.host.now() >= *deadline_; }
   bool begin(const kv::CommandSpec& spec, const kv::Command& command);
   std::optional<kv::Command> make_read() const;
   void join_waiters();
@@ -69,8 +69,8 @@ class BlockingPop {
   Session& session_;
   State state_ = State::kNone;
   std::uint64_t id_ = 0;  // among the KeyWaiters
-  Clock::time_point begun_at_;
-  std::optional<Clock::time_point> deadline_;
+  Instant begun_at_;
+  std::optional<Instant> deadline_;
   const kv::CommandSpec* spec_ = nullptr;
   kv::Command command_;
   bool is_busy_ = false;  // The last pop did not have to wait, so the next one skips the read.

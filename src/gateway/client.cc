@@ -7,10 +7,6 @@
 
 namespace steward::gateway {
 
-namespace asio = boost::asio;
-using asio::ip::tcp;
-using ErrorOf = boost::system::error_code;
-
 namespace {
 
 constexpr std::chrono::seconds kHandshakeLimit(10);
@@ -27,107 +23,27 @@ constexpr std::chrono::seconds kLongestFarewell(60);
 constexpr Duration kAdmissionInterval = 250ms;
 
 Error stops() { return {ErrorCode::kUnavailable, "the gateway is stopping: nothing was done"}; }
-Error silence() {
-  return {ErrorCode::kUnavailable, "the cluster does not answer: nothing was done"};
-}
 
 }  // namespace
 
-Duration Common::now() const {
-  return std::chrono::duration_cast<Duration>(Clock::now() - shared.started);
-}
-
-void Common::settle() {
-  while (const auto number = buffers.one_too_many()) {
-    clients.at(*number)->evict(
-        strangers.contains(*number)
-            ? "too many send long commands before AUTH: say the password first"
-            : "the gateway's buffers are full: read replies as they come");
-  }
-  if (const auto number = buffers.next_to_read()) clients.at(*number)->resume();
-  const Duration time = now();
-  while (const auto number = scheduler.next(time)) {
-    send(*number, clients.at(*number)->take_request());
-  }
-  const auto wake = scheduler.wake_at(time);
-  if (!wake || (pause_ends && *pause_ends <= *wake)) return;
-  pause_ends = wake;
-  pause.expires_at(shared.started + *wake);
-  pause.async_wait([weak = weak_from_this()](const ErrorOf& error) {
-    const auto self = weak.lock();
-    if (error || !self || self->closed) return;
-    self->pause_ends.reset();
-    self->settle();
-  });
-}
-
-void Common::send(std::uint64_t number, Connection::Request request) {
-  const auto on_answer = [weak = weak_from_this(), number](
-                             Result<connect::Answer> answer,
-                             std::optional<PoppedElements> popped = {}) {
-    const auto self = weak.lock();
-    if (self && !self->closed) self->answered(number, std::move(answer), std::move(popped));
-  };
-  // Celery records each job in a transaction, and exits with the only copy if that times out.
-  const bool is_awaited =
-      request.pop || (request.update && request.is_transaction && pops->follows_a_pop(now()));
-  auto done =
-      is_awaited ? pops->add(request.pop, now(), on_answer) : connect::Backend::Callback(on_answer);
-  const Scheduler::Weight weight = scheduler.weight(number);
-  const Packer::Kind kind{.update = request.update,
-                          .heavy = weight == Scheduler::Weight::kHeavy,
-                          .reads_values = request.load.values > 0,
-                          .has_deadline = !is_awaited};
-  if (weight == Scheduler::Weight::kBulky) {
-    return packer->send_alone(kind, std::move(request.payload), std::move(done));
-  }
-  packer->add(kind, std::move(request.payload), std::move(done));
-}
-
-void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
-                      std::optional<PoppedElements> popped) {
-  const auto tell = [this](std::uint64_t whom, const Result<Bytes>& result) {
-    if (const auto found = clients.find(whom); found != clients.end()) {
-      found->second->answered(result);
-    }
-  };
-  if (answer.ok()) {
-    seen = std::max(seen, answer->sequence);
-    scheduler.answered(number, answer->result.size(), now());
-    if (const auto found = clients.find(number); found != clients.end()) {
-      found->second->answered(std::move(answer->result), std::move(popped));
-    } else if (popped) {
-      pops->returns().add(*std::move(popped));
-    }
-  } else {
-    for (const std::uint64_t waiter : scheduler.failed(number, now())) {
-      tell(waiter, answer.error().code == ErrorCode::kPermission ? answer.error() : silence());
-    }
-    tell(number, answer.error());
-  }
-  settle();
-}
-
-Client::Client(Common& common, tcp::socket socket, const tcp::endpoint& peer)
+Client::Client(Common& common, std::unique_ptr<Stream> stream, std::string address)
     : common_(common),
       number_(common.next_number++),
-      address_(name_of(peer)),
-      stream_(std::move(socket), common.shared.access ? common.shared.access->tls() : nullptr),
-      connection_(std::make_unique<Connection>(common.shared, address_, stream_.local_name())) {}
+      address_(std::move(address)),
+      stream_(std::move(stream)),
+      connection_(std::make_unique<Connection>(common.shared, address_, stream_->local_name())) {}
 
 void Client::start() {
   common_.clients.emplace(number_, shared_from_this());
-  connection_->set_wake([weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->wake();
-  });
-  if (stream_.has_tls()) limit_handshake();
+  connection_->set_wake(while_alive(this, [this] { wake(); }));
+  if (stream_->tls() != nullptr) limit_handshake();
   note_standing();
   wait_readable();
 }
 
 void Client::close() {
   deadline_.reset();
-  stream_.close();
+  stream_->close();
   connection_.reset();
   Bytes().swap(outgoing_);
 }
@@ -170,25 +86,18 @@ void Client::note_standing() {
 
 void Client::limit_handshake() {
   phase_ = Phase::kGreeting;
-  deadline_.emplace(common_.context, kHandshakeLimit);
-  deadline_->async_wait([weak = weak_from_this()](const ErrorOf& error) {
-    const auto self = weak.lock();
-    if (error || !self || !self->connection_ || self->phase_ == Phase::kServing) return;
-    self->refuse_handshake("it took longer than 10 s");
-  });
+  deadline_ =
+      common_.host.after(kHandshakeLimit, [this] { refuse_handshake("it took longer than 10 s"); });
 }
 
-// Whoever does not begin a handshake is told what is wanted: it may be a person.
 void Client::greet() {
-  ErrorOf error;
-  const auto first = stream_.peek(error);
-  if (Stream::would_block(error)) return wait_readable();
-  if (!first) return end();  // looked whether the port is there
+  std::string reason;
+  const Io outcome = stream_->tls()->greet(reason);
+  if (outcome == Io::kWouldBlock) return wait_readable();
+  // A client that has sent nothing has only looked whether the port is there.
+  if (outcome == Io::kEnded) return reason.empty() ? end() : refuse_handshake(reason);
   phase_ = Phase::kHandshake;
-  if (*first == kTlsHandshake) return begin_handshake();
-  stream_.write_plainly(
-      "-ERR this port speaks TLS only: connect with it, as redis-cli does with --tls\r\n");
-  refuse_handshake("it does not speak TLS");
+  begin_handshake();
 }
 
 // It can make us hold some 200 KiB, which is too much for as many as may be clients.
@@ -211,11 +120,10 @@ void Client::shake_hands() {
 }
 
 void Client::go_on_with_handshake() {
-  ErrorOf error;
   std::string reason;
-  stream_.handshake(error, reason);
-  if (error && !Stream::would_block(error)) return refuse_handshake(reason);
-  if (!error) {
+  const Io outcome = stream_->tls()->shake(reason);
+  if (outcome == Io::kEnded) return refuse_handshake(reason);
+  if (outcome == Io::kDone) {
     phase_ = Phase::kServing;
     deadline_.reset();
     common_.in_handshake.erase(number_);
@@ -233,10 +141,10 @@ void Client::wait_readable() {
   wait_ = Wait::kInput;
   waits_since_ = common_.now();
   if (std::exchange(watches_input_, true)) return;
-  stream_.wait_input([self = shared_from_this()](const ErrorOf& error) {
+  stream_->wait_input([self = shared_from_this()](bool has_failed) {
     self->watches_input_ = false;
     if (!self->connection_) return;
-    if (error || (self->request_ && self->has_left_pop())) return self->end();
+    if (has_failed || (self->request_ && self->has_left_pop())) return self->end();
     switch (self->phase_) {
       case Phase::kGreeting:
         return self->greet();
@@ -255,11 +163,11 @@ void Client::wait_readable() {
 void Client::wait_writable() {
   wait_ = Wait::kOutput;
   connection_->pop().stand_aside();
-  undelivered_ = stream_.undelivered();
+  undelivered_ = stream_->undelivered();
   waits_since_ = common_.now();
-  stream_.wait_output([self = shared_from_this()](const ErrorOf& error) {
+  stream_->wait_output([self = shared_from_this()](bool has_failed) {
     if (!self->connection_) return;
-    if (error) return self->end();
+    if (has_failed) return self->end();
     self->take_turn(kShortTurn);
     self->common_.settle();
   });
@@ -268,10 +176,8 @@ void Client::wait_writable() {
 // It counts as waiting for input, so that it cannot keep shared buffers from others for ever.
 void Client::wait_blocked() {
   if (const auto deadline = connection_->pop().deadline()) {
-    deadline_.emplace(common_.context, *deadline);
-    deadline_->async_wait([wake = connection_->session().wake](const ErrorOf& error) {
-      if (!error) wake();
-    });
+    const Duration left = std::chrono::ceil<Duration>(*deadline - common_.host.now());
+    deadline_ = common_.host.after(left, [this] { wake(); });
   }
   note_holding();
   if (connection_->wants_input() && common_.buffers.may_read(number_, true) > 0) {
@@ -294,21 +200,20 @@ void Client::wait_held() {
 // A client that has only shut down its sending side, as netcat does, looks like one that has gone.
 // It still gets an element that is there at once.
 bool Client::has_left_pop() {
-  return connection_->pop().has_waited() && (finished_ || stream_.has_hung_up());
+  return connection_->pop().has_waited() && (finished_ || stream_->has_hung_up());
 }
 
 // After all earlier replies have arrived, it writes the first byte of the output, which is of no
 // use alone. A closed socket answers with a reset, after which the rest cannot be written.
 void Client::probe_reader() {
-  if (sent_ == 0 && stream_.delivered()) {
+  if (sent_ == 0 && stream_->delivered()) {
     outgoing_.swap(connection_->output());
-    ErrorOf error;
-    sent_ = stream_.write_some(asio::buffer(outgoing_, 1), error);
-    if (error) return end();
+    sent_ = stream_->write_some(BytesView(outgoing_).substr(0, 1)).bytes;
+    if (sent_ == 0) return end();
   }
-  if (sent_ > 0 && stream_.delivered()) return take_turn(kShortTurn);
+  if (sent_ > 0 && stream_->delivered()) return take_turn(kShortTurn);
   if (std::exchange(wait_, Wait::kOutput) != Wait::kOutput) {
-    undelivered_ = stream_.undelivered();
+    undelivered_ = stream_->undelivered();
     waits_since_ = common_.now();
     note_holding();
   }
@@ -317,12 +222,10 @@ void Client::probe_reader() {
 }
 
 void Client::after(Duration pause, void (Client::*step)()) {
-  deadline_.emplace(common_.context, pause);
-  deadline_->async_wait([weak = weak_from_this(), step](const ErrorOf& error) {
-    const auto self = weak.lock();
-    if (error || !self || !self->connection_) return;
-    std::invoke(step, *self);
-    self->common_.settle();
+  deadline_ = common_.host.after(pause, [this, step] {
+    const auto self = shared_from_this();  // The step may end the client.
+    std::invoke(step, *this);
+    common_.settle();
   });
 }
 
@@ -345,7 +248,7 @@ void Client::wake() {
 void Client::tick(Duration now) {
   if (pops_since_ && has_left_pop()) return end();
   if (pops_since_ && is_paused_ && now - *pops_since_ >= common_.shared.request_deadline) {
-    return answered(silence());
+    return answered(cluster_is_silent());
   }
   if (wait_ == Wait::kWake) return resume();
   if (connection_->session().is_blocked && !watches_input_) wake();
@@ -389,17 +292,16 @@ bool Client::read(Budget& budget) {
       common_.buffers.wait(number_);
       return false;
     }
-    ErrorOf error;
-    const std::size_t size = stream_.read_some(asio::buffer(common_.scratch.data(), room), error);
-    if (error) {
-      finished_ = !Stream::would_block(error);  // what came before is still answered
+    const auto [outcome, size] = stream_->read_some({common_.scratch.data(), room});
+    if (outcome != Io::kDone) {
+      finished_ = outcome == Io::kEnded;  // what came before is still answered
       break;
     }
     connection_->receive({common_.scratch.data(), size});
     budget.input -= size;
     gathered_ += size;
     note_moved(size);
-    if (size < room && size == gathered_ && !stream_.has_tls()) break;  // that was all
+    if (size < room && size == gathered_ && stream_->tls() == nullptr) break;  // that was all
   }
   reading_ = false;
   gathered_ = 0;
@@ -459,11 +361,10 @@ bool Client::write(Budget& budget) {
       return false;
     }
     // Whatever is left of the turn: TLS wants the same bytes again after it would have blocked.
-    const auto piece = asio::buffer(asio::buffer(outgoing_) + sent_, kWriteBytes);
-    ErrorOf error;
-    const std::size_t size = stream_.write_some(piece, error);
-    if (error) {
-      Stream::would_block(error) ? wait_writable() : end();
+    const auto [outcome, size] =
+        stream_->write_some(BytesView(outgoing_).substr(sent_, kWriteBytes));
+    if (outcome != Io::kDone) {
+      outcome == Io::kWouldBlock ? wait_writable() : end();
       return false;
     }
     sent_ += size;
@@ -485,7 +386,7 @@ void Client::answered(const Result<Bytes>& result, std::optional<PoppedElements>
   stall_ = {};
   common_.buffers.forget(number_);
   connection_->complete(result);
-  if (popped_ && (finished_ || stream_.has_hung_up())) return probe_reader();
+  if (popped_ && (finished_ || stream_->has_hung_up())) return probe_reader();
   take_turn(kShortTurn);
 }
 
@@ -498,7 +399,7 @@ void Client::note_moved(std::size_t bytes) {
 
 bool Client::has_read_on() {
   if (wait_ != Wait::kOutput) return false;
-  const std::size_t left = stream_.undelivered();
+  const std::size_t left = stream_->undelivered();
   if (left + kProgressBytes > undelivered_) return false;
   undelivered_ = left;
   waits_since_ = common_.now();
@@ -529,7 +430,7 @@ void Client::stop() {
 }
 
 bool Client::all_answered() {
-  return (wait_ == Wait::kInput || wait_ == Wait::kRoom) && stream_.delivered();
+  return (wait_ == Wait::kInput || wait_ == Wait::kRoom) && stream_->delivered();
 }
 
 void Client::give_up() {

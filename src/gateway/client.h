@@ -1,77 +1,18 @@
-// One Redis client's socket: carries bytes between it, its Connection and the backend. Everything
-// runs on the one thread of the io_context.
+// One Redis client's stream: carries bytes between it, its Connection and the backend. Everything
+// runs on the one thread of the host.
 #pragma once
 
-#include <array>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <map>
 #include <memory>
 #include <optional>
 
-#include "client/connect/backend.h"
-#include "gateway/buffers.h"
-#include "gateway/connection.h"
-#include "gateway/outstanding_pops.h"
-#include "gateway/packer.h"
-#include "gateway/scheduler.h"
-#include "gateway/stream.h"
-#include "gateway/turns.h"
+#include "gateway/common.h"
 
 namespace steward::gateway {
-
-class Client;
-
-// What the clients of one gateway have in common. Made with make_shared.
-struct Common : std::enable_shared_from_this<Common> {
-  Common(boost::asio::io_context& io, connect::Backend& service)
-      : context(io),
-        backend(service),
-        handshakes(std::make_shared<Turns>(io)),
-        turns(std::make_shared<Turns>(io)),
-        deliveries(std::make_shared<Turns>(io)),
-        pause(io) {}
-
-  Duration now() const;
-  // Does what `buffers` and `scheduler` want done. The last thing in each event, since any client
-  // may be ended by it.
-  void settle();
-  void send(std::uint64_t number, Connection::Request request);
-  void answered(std::uint64_t number, Result<connect::Answer> answer,
-                std::optional<PoppedElements> popped);
-
-  boost::asio::io_context& context;
-  connect::Backend& backend;
-  Shared shared;
-  // The newest state that any client has been told of: no client reads an older one, so that an
-  // application may use several connections as if they were one.
-  Sequence seen = 0;
-  std::map<std::uint64_t, std::shared_ptr<Client>> clients;  // by number
-  // Of these, by age, who is in its handshake or has yet to say a password.
-  std::map<std::uint64_t, Client*> strangers;
-  std::map<std::uint64_t, Client*> in_handshake;  // by age
-  std::size_t max_handshakes = 0;
-  std::uint64_t next_number = 0;
-  std::shared_ptr<Turns> handshakes;
-  std::shared_ptr<Turns> turns;       // of those who have more to do than fits into a short one
-  std::shared_ptr<Turns> deliveries;  // Subscribers queue apart, so that nobody waits behind them.
-  Buffers buffers;
-  Scheduler scheduler;
-  std::shared_ptr<Packer> packer = std::make_shared<Packer>(context, backend, seen);
-  std::shared_ptr<OutstandingPops> pops = std::make_shared<OutstandingPops>(backend, seen);
-  boost::asio::steady_timer pause;  // of the scheduler
-  std::optional<Duration> pause_ends;
-  bool stopping = false;
-  bool closed = false;
-  std::array<char, 16 << 10> scratch{};  // where every read lands first
-};
 
 // Alive as long as Common lists it or an operation of it is pending.
 class Client : public std::enable_shared_from_this<Client> {
  public:
-  Client(Common& common, boost::asio::ip::tcp::socket socket,
-         const boost::asio::ip::tcp::endpoint& peer);
+  Client(Common& common, std::unique_ptr<Stream> stream, std::string address);
 
   void start();
   void end();
@@ -140,10 +81,10 @@ class Client : public std::enable_shared_from_this<Client> {
   Common& common_;
   const std::uint64_t number_;
   const std::string address_;
-  Stream stream_;
+  const std::unique_ptr<Stream> stream_;
   std::unique_ptr<Connection> connection_;  // null once closed
   Phase phase_ = Phase::kServing;
-  std::optional<boost::asio::steady_timer> deadline_;  // of the handshake, a pause or a pop
+  Host::Timer deadline_;  // of the handshake, a pause or a pop
   Bytes outgoing_;
   std::size_t sent_ = 0;         // of outgoing_
   std::size_t undelivered_ = 0;  // in the socket, at waits_since_

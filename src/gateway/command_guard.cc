@@ -27,7 +27,8 @@ bool CommandGuard::must_wait(const ParsedCommand& parsed) {
   if (!shared_.permissions.is_known && given->user == kv::kDefaultUser &&
       shared_.passwords() != nullptr) {
     const bool is_in_file = is_in_password_file(shared_, *given);
-    return Clock::now() < shared_.started + (is_in_file ? kTimeToConnect : kTimeBeforeRefusal);
+    return shared_.host.now() <
+           shared_.started + (is_in_file ? kTimeToConnect : kTimeBeforeRefusal);
   }
   return awaits_rules() ||
          (!session_.in_transaction && awaits_password_check(shared_, session_, *given));
@@ -38,8 +39,8 @@ bool CommandGuard::awaits_rules() {
     end_of_wait_.reset();
     return false;
   }
-  if (!end_of_wait_) end_of_wait_ = Clock::now() + shared_.request_deadline;
-  return Clock::now() < *end_of_wait_;
+  if (!end_of_wait_) end_of_wait_ = shared_.host.now() + shared_.request_deadline;
+  return shared_.host.now() < *end_of_wait_;
 }
 
 std::optional<std::string> CommandGuard::check(const ParsedCommand& parsed) {

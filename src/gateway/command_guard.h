@@ -35,7 +35,7 @@ class CommandGuard {
 
   Shared& shared_;
   Session& session_;
-  std::optional<Clock::time_point> end_of_wait_;
+  std::optional<Instant> end_of_wait_;
 };
 
 }  // namespace steward::gateway

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/wall_clock.h"
 #include "gateway/config_commands.h"
 #include "gateway/describe.h"
 #include "gateway/local_commands.h"
@@ -45,7 +44,7 @@ Connection::Connection(Shared& shared, std::string address, std::string local_ad
   log_out(shared_, session_);
   session_.address = std::move(address);
   session_.local_address = std::move(local_address);
-  session_.connected = session_.active = Clock::now();
+  session_.connected = session_.active = shared_.host.now();
   shared_.sessions[session_.id] = &session_;
   ++shared_.connections_received;
 }
@@ -61,7 +60,7 @@ bool Connection::wants_input() const {
 
 void Connection::receive(BytesView bytes) {
   if (closing_) return;
-  session_.active = Clock::now();
+  session_.active = shared_.host.now();
   backlog_.receive(bytes, session_.authenticated);
 }
 
@@ -175,7 +174,7 @@ Connection::Request Connection::make_request(std::size_t values) {
     if (out.load.values >= values && more.values > out.load.values && !whole) break;
     out.load = more;
   }
-  out.pause = timing_.stamp(request_, asked_, shared_.clock, wall_clock());
+  out.pause = timing_.stamp(request_, asked_, shared_.clock, shared_.host.wall_clock());
   pop_.adjust(request_);
   out.is_transaction = request_.atomic();
   out.pop = pop_.ordered_pop();
@@ -207,7 +206,7 @@ Connection::Request Connection::ask_next_piece() {
   scan.set_login(request_.login());
   *scan.add_commands() = pieces_->next_command();
   scan.set_reserved_bytes(limits::kMaxResultBytes);
-  timing_.stamp(scan, 1, shared_.clock, wall_clock());
+  timing_.stamp(scan, 1, shared_.clock, shared_.host.wall_clock());
   Request out{false, scan.SerializeAsString(), {}};
   out.load.add(kv::check(scan.commands(0)));
   wrap(out);
@@ -522,7 +521,8 @@ void Connection::fill(const Bytes& result) {
     return fill_all("ERR the service's answer makes no sense");
   }
   timing_.note(response);
-  if (!is_ordered()) kv::update_time_replies(request_, shared_.clock.read(wall_clock()), response);
+  if (!is_ordered())
+    kv::update_time_replies(request_, shared_.clock.read(shared_.host.wall_clock()), response);
   round_closed_ |= stop == kv::STOP_AWAITS_TIME;  // Later commands must not get the round's time.
   if (pieces_) return take_piece(response);
   if (stop == kv::STOP_NEEDS_ROOM) {

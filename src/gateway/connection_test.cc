@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "gateway/access.h"
+#include "gateway/testing/idle_host.h"
 #include "service/kv/kv_store.h"
 #include "service/testing/new_store.h"
 
@@ -31,7 +33,7 @@ class ConnectionTest : public testing::Test {
   }
 
   kv::KvStore store_ = kv::new_store();
-  Shared shared_;
+  Shared shared_{idle_host()};
   Connection connection_{shared_, "1.2.3.4:5", "6.7.8.9:10"};
 };
 
@@ -326,7 +328,7 @@ class LockedTest : public testing::Test {
     ASSERT_EQ(::chmod(path.c_str(), 0600), 0);
     auto access = Access::load({path, {}});
     ASSERT_TRUE(access.ok()) << access.error().message;
-    shared_.access = std::move(*access);
+    shared_.passwords = [passwords = *access->passwords()] { return &passwords; };
     std::filesystem::remove(path);
     connection_ = std::make_unique<Connection>(shared_, "1.2.3.4:5", "6.7.8.9:10");
   }
@@ -337,7 +339,7 @@ class LockedTest : public testing::Test {
     return std::exchange(connection_->output(), {});
   }
 
-  Shared shared_;
+  Shared shared_{idle_host()};
   std::unique_ptr<Connection> connection_;
 };
 

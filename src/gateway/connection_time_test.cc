@@ -11,6 +11,7 @@
 
 #include "common/wall_clock.h"
 #include "gateway/connection.h"
+#include "gateway/testing/idle_host.h"
 #include "service/kv/kv_store.h"
 #include "service/testing/new_store.h"
 
@@ -44,7 +45,7 @@ class LaggingTime : public testing::Test {
   }
 
   kv::KvStore store_ = kv::new_store();
-  Shared shared_;
+  Shared shared_{idle_host()};
   Connection connection_{shared_, "1.2.3.4:5", "6.7.8.9:10"};
   Duration paused_{0};
 };

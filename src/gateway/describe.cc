@@ -114,10 +114,6 @@ void document_spec(const kv::CommandSpec& spec, kv::Values& map) {
   }
 }
 
-std::int64_t seconds_since(Clock::time_point time) {
-  return std::chrono::duration_cast<std::chrono::seconds>(Clock::now() - time).count();
-}
-
 class InfoBuilder {
  public:
   explicit InfoBuilder(const kv::Command& command) {
@@ -240,7 +236,7 @@ void run_help(Shared& /*shared*/, Session& /*session*/, const kv::Command& comma
   }
 }
 
-std::string describe_session(const Session& session, std::size_t longest) {
+std::string describe_session(const Session& session, Instant now, std::size_t longest) {
   std::string flags = session.subscriptions() > 0 ? "P" : "";
   if (session.in_transaction) flags += 'x';
   if (session.is_blocked) flags += 'b';
@@ -248,8 +244,8 @@ std::string describe_session(const Session& session, std::size_t longest) {
       session.in_transaction ? std::to_string(session.queued.size()) : std::string("-1");
   return "id=" + std::to_string(session.id) + " addr=" + session.address +
          " laddr=" + session.local_address + " fd=-1 name=" + session.name.substr(0, longest) +
-         " age=" + std::to_string(seconds_since(session.connected)) +
-         " idle=" + std::to_string(seconds_since(session.active)) +
+         " age=" + std::to_string((now - session.connected) / 1s) +
+         " idle=" + std::to_string((now - session.active) / 1s) +
          " flags=" + (flags.empty() ? "N" : flags) +
          " db=0 sub=" + std::to_string(session.channels) +
          " psub=" + std::to_string(session.patterns) + " ssub=0 multi=" + multi +
@@ -268,7 +264,7 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
     info.line("redis_mode", "standalone");
     info.line("steward_version", STEWARD_VERSION);
     info.line("tcp_port", std::to_string(shared.port));
-    info.line("uptime_in_seconds", std::to_string(seconds_since(shared.started)));
+    info.line("uptime_in_seconds", std::to_string((shared.host.now() - shared.started) / 1s));
   }
   if (info.begin("clients", "Clients")) {
     info.line("connected_clients", std::to_string(shared.sessions.size()));

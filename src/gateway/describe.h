@@ -25,7 +25,8 @@ std::string upper_case(std::string_view name);
 void run_help(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
 
 // One line of CLIENT LIST, without its end. The names that the client chose are cut to a length.
-std::string describe_session(const Session& session, std::size_t longest = std::string::npos);
+std::string describe_session(const Session& session, Instant now,
+                             std::size_t longest = std::string::npos);
 
 // What INFO shows, without memory and keyspace, which only the service knows.
 struct InfoText {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/host.h"
+
 namespace steward::gateway {
 namespace {
 
@@ -45,13 +47,11 @@ void ElementReturns::send_waiting() {
   while (!waiting_.empty() && sent_.size() < kMaxRequests) {
     const auto one = waiting_.begin();
     sent_.splice(sent_.end(), waiting_, one);
-    auto done = [weak = weak_from_this(), one](const Result<connect::Answer>& answer) {
-      const auto self = weak.lock();
-      if (!self) return;
-      self->on_answer(one, answer);
-      self->send_waiting();
+    auto done = [this, one](const Result<connect::Answer>& answer) {
+      on_answer(one, answer);
+      send_waiting();
     };
-    backend_.submit_without_deadline(one->next_request(), false, std::move(done));
+    backend_.submit_without_deadline(one->next_request(), false, while_alive(this, done));
   }
 }
 

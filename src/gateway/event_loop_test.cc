@@ -6,6 +6,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include "gateway/asio_host.h"
+
 namespace steward::gateway {
 namespace {
 
@@ -45,6 +47,16 @@ TEST(EventLoop, RunsUntilItHasNoWorkOrIsStopped) {
   boost::asio::post(context, [&context] { context.stop(); });
   run_event_loop(context);
   EXPECT_FALSE(has_fired);
+}
+
+TEST(AsioHost, AReleasedTimerIsCancelledEvenIfItWasDue) {
+  boost::asio::io_context context;
+  AsioHost host(context);
+  Host::Timer second;
+  const Host::Timer first = host.after(-1s, [&second] { second.reset(); });
+  second = host.after(-1ms, [] { ADD_FAILURE(); });
+  context.run();
+  EXPECT_EQ(second, nullptr);
 }
 
 }  // namespace

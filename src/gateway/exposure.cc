@@ -1,6 +1,6 @@
 #include "gateway/exposure.h"
 
-#include "gateway/stream.h"
+#include "gateway/socket_stream.h"
 
 namespace steward::gateway {
 namespace {

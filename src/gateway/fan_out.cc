@@ -26,11 +26,10 @@ Bytes encode_message(const kv::Message& message, const std::optional<Bytes>& pat
 
 }  // namespace
 
-FanOut::FanOut(boost::asio::io_context& context, connect::Backend& backend, Sequence& seen,
-               Shared& shared)
+FanOut::FanOut(connect::Backend& backend, Sequence& seen, Shared& shared)
     : shared_(shared),
       follower_(std::make_shared<LogFollower>(
-          context, backend, seen,
+          shared.host, backend, seen,
           [this](const std::vector<LogFollower::Notice>& notices) { on_answer(notices); })),
       waiters_({[this](const kv::Topic& topic) { return follower_->subscribe(topic); },
                 [this](Handle handle) { follower_->unsubscribe(handle); }}) {}
@@ -47,8 +46,9 @@ void FanOut::forget(Handle handle) {
 }
 
 Duration FanOut::unconfirmed_for() const {
-  if (std::ranges::none_of(shared_.subscribers.all, &Subscriber::is_subscribed)) return 0s;
-  return std::chrono::duration_cast<Duration>(Clock::now() - confirmation_arrived_at_);
+  const auto is_subscribed = [](const auto& entry) { return entry.second->is_subscribed(); };
+  if (std::ranges::none_of(shared_.subscribers.all, is_subscribed)) return 0s;
+  return std::chrono::duration_cast<Duration>(shared_.host.now() - confirmation_arrived_at_);
 }
 
 void FanOut::check_confirmation() {
@@ -62,14 +62,14 @@ void FanOut::check_confirmation() {
     log::info("the cluster confirms the subscriptions again");
   Subscribers& subscribers = shared_.subscribers;
   if (subscribers.timeout == 0s || age < subscribers.timeout) return;
-  for (Subscriber* one : subscribers.all) {
+  for (const auto& [id, one] : subscribers.all) {
     if (one->is_subscribed()) one->disconnect(subscribers.timed_out, problem);
   }
 }
 
 void FanOut::on_answer(const std::vector<LogFollower::Notice>& notices) {
   if (std::exchange(confirmed_at_, follower_->confirmed_at()) != follower_->confirmed_at()) {
-    confirmation_arrived_at_ = Clock::now();
+    confirmation_arrived_at_ = shared_.host.now();
   }
   for (const auto& notice : notices) on_notice(notice);
 }
@@ -111,8 +111,8 @@ void FanOut::deliver(const LogFollower::Notice& notice) {
 // Slow subscribers share their messages, so dropping only one of them might free nothing.
 void FanOut::drop_slowest() {
   std::size_t most = 0;
-  for (const Subscriber* one : shared_.subscribers.all) most = std::max(most, one->queued_bytes());
-  for (Subscriber* one : shared_.subscribers.all) {
+  for (const auto& [id, one] : shared_.subscribers.all) most = std::max(most, one->queued_bytes());
+  for (const auto& [id, one] : shared_.subscribers.all) {
     if (one->queued_bytes() > most / 2) one->drop_as_slow();
   }
 }

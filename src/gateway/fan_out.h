@@ -1,6 +1,6 @@
 // Hands the notices of a gateway's one LogFollower to its subscribers and blocked pops, and bounds
 // the memory that the subscribers take together. Everything runs on the one thread of the
-// io_context.
+// host.
 #pragma once
 
 #include <cstddef>
@@ -21,8 +21,7 @@ class FanOut {
   using Handle = LogFollower::Handle;
 
   // All arguments outlive it, and it outlives all subscriptions.
-  FanOut(boost::asio::io_context& context, connect::Backend& backend, Sequence& seen,
-         Shared& shared);
+  FanOut(connect::Backend& backend, Sequence& seen, Shared& shared);
   FanOut(const FanOut&) = delete;
   FanOut& operator=(const FanOut&) = delete;
 
@@ -58,9 +57,9 @@ class FanOut {
   std::unordered_map<Handle, Member> members_;
   std::shared_ptr<LogFollower> follower_;
   KeyWaiters waiters_;
-  std::chrono::steady_clock::time_point confirmed_at_;  // as in LogFollower
+  Instant confirmed_at_;  // as in LogFollower
   // The timeout counts from here, because a subscriber that has waited out an outage is current.
-  std::chrono::steady_clock::time_point confirmation_arrived_at_;
+  Instant confirmation_arrived_at_;
   bool is_cut_off_ = false;  // as the log has it
 };
 

@@ -51,9 +51,9 @@ void run_client_id(Shared& /*shared*/, Session& session, const kv::Command& /*co
   kv::set_integer(reply, static_cast<std::int64_t>(session.id));
 }
 
-void run_client_info(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
+void run_client_info(Shared& shared, Session& session, const kv::Command& /*command*/,
                      kv::Value& reply) {
-  reply.mutable_verbatim()->set_text(describe_session(session) + "\n");
+  reply.mutable_verbatim()->set_text(describe_session(session, shared.host.now()) + "\n");
 }
 
 void run_client_list(Shared& shared, Session& /*session*/, const kv::Command& command,
@@ -66,7 +66,7 @@ void run_client_list(Shared& shared, Session& /*session*/, const kv::Command& co
   }
   std::string lines;
   for (const auto& [id, session] : shared.sessions) {
-    lines += describe_session(*session) + "\n";
+    lines += describe_session(*session, shared.host.now()) + "\n";
     if (lines.size() > limits::kMaxResultBytes) {
       return kv::set_error(reply, "ERR the list exceeds 8 MiB: give clients shorter names");
     }

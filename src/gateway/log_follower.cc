@@ -1,22 +1,19 @@
 #include "gateway/log_follower.h"
 
 #include <algorithm>
-#include <boost/asio/post.hpp>
 #include <utility>
 
-#include "crypto/secret.h"
 #include "service/messages/topic_limits.h"
 
 namespace steward::gateway {
 
-LogFollower::LogFollower(boost::asio::io_context& context, connect::Backend& backend,
-                         Sequence& seen, Listener listener, std::optional<std::uint64_t> resumes_at)
-    : context_(context),
+LogFollower::LogFollower(Host& host, connect::Backend& backend, Sequence& seen, Listener listener,
+                         std::optional<std::uint64_t> resumes_at)
+    : host_(host),
       backend_(backend),
       seen_(seen),
       listener_(std::move(listener)),
-      follower_(read_u64(crypto::SecretBytes::random(8).view(), 0), resumes_at),
-      renewal_(context) {}
+      follower_(host.random(), resumes_at) {}
 
 LogFollower::Handle LogFollower::subscribe(const kv::Topic& topic) {
   advance_soon();
@@ -40,19 +37,17 @@ bool LogFollower::suspend(Handle handle) {
 
 void LogFollower::advance_soon() {
   if (std::exchange(will_advance_, true)) return;
-  boost::asio::post(context_, [weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (!self) return;
-    self->will_advance_ = false;
-    self->advance();
-  });
+  host_.post(while_alive(this, [this] {
+    will_advance_ = false;
+    advance();
+  }));
 }
 
 void LogFollower::advance() {
   const std::uint64_t begun = follower_.last_begun();
   if (follower_.last_confirmed() == begun) confirmed_at_ = begun_at_;
   std::vector<kv::Follower::Request> requests = follower_.take_requests();
-  if (follower_.last_begun() != begun) begun_at_ = std::chrono::steady_clock::now();
+  if (follower_.last_begun() != begun) begun_at_ = host_.now();
   for (auto& request : requests) send_after_pause(std::move(request));
   schedule_renewal();
   std::vector<Notice> notices = follower_.take_notices();
@@ -63,36 +58,30 @@ void LogFollower::advance() {
 
 void LogFollower::schedule_turn() {
   if (!follower_.has_backlog() || std::exchange(awaits_turn_, true)) return;
-  turns_->add([weak = weak_from_this()] {
-    const auto self = weak.lock();
-    if (!self) return;
-    self->awaits_turn_ = false;
-    if (self->follower_.has_backlog()) self->follower_.next_turn();
-    self->advance();
-  });
+  turns_->add(while_alive(this, [this] {
+    awaits_turn_ = false;
+    if (follower_.has_backlog()) follower_.next_turn();
+    advance();
+  }));
 }
 
 void LogFollower::send_after_pause(kv::Follower::Request request) {
   if (request.pause == 0ms) return send(std::move(request));
-  const auto timer = std::make_shared<boost::asio::steady_timer>(context_, request.pause);
-  timer->async_wait([weak = weak_from_this(), timer,
-                     request = std::move(request)](const boost::system::error_code&) mutable {
-    if (const auto self = weak.lock()) self->send(std::move(request));
+  const auto place = pauses_.emplace(pauses_.end());
+  *place = host_.after(request.pause, [this, place, request] {
+    pauses_.erase(place);
+    send(request);
   });
 }
 
 void LogFollower::send(kv::Follower::Request request) {
   using Kind = kv::Follower::Request::Kind;
-  auto done = [weak = weak_from_this(), kind = request.kind](Result<connect::Answer> answer) {
-    const auto self = weak.lock();
-    if (!self) return;
-    if (answer) {
-      self->follower_.on_result(kind, std::move(answer->result), answer->sequence);
-    } else {
-      self->follower_.on_result(kind, answer.error(), 0);
-    }
-    self->advance();
-  };
+  auto done = while_alive(this, [this, kind = request.kind](Result<connect::Answer> answer) {
+    auto take = [this, kind, kept = std::move(answer)]() mutable {
+      on_answer(kind, std::move(kept));
+    };
+    kind == Kind::kQuery ? turns_->add(while_alive(this, std::move(take))) : take();
+  });
   switch (request.kind) {
     case Kind::kUpdate:
       return backend_.submit(std::move(request.payload), false, std::move(done));
@@ -104,16 +93,23 @@ void LogFollower::send(kv::Follower::Request request) {
   }
 }
 
+void LogFollower::on_answer(kv::Follower::Request::Kind kind, Result<connect::Answer> answer) {
+  if (answer) {
+    follower_.on_result(kind, std::move(answer->result), answer->sequence);
+  } else {
+    follower_.on_result(kind, answer.error(), 0);
+  }
+  advance();
+}
+
 void LogFollower::schedule_renewal() {
-  if (follower_.is_idle() || std::exchange(will_renew_, true)) return;
-  renewal_.expires_after(kv::kRenewalPeriod);
-  renewal_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
-    const auto self = weak.lock();
-    if (error || !self) return;
-    self->will_renew_ = false;
-    self->follower_.renew();
-    self->advance();
-  });
+  if (follower_.is_idle() || renewal_) return;
+  const auto renew = [this] {
+    renewal_.reset();
+    follower_.renew();
+    advance();
+  };
+  renewal_ = host_.after(kv::kRenewalPeriod, while_alive(this, renew));
 }
 
 }  // namespace steward::gateway

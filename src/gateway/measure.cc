@@ -22,7 +22,7 @@ void measure_certificate(const TlsServer& tls, metrics::Samples& samples) {
 
 }  // namespace
 
-void measure_clients(const Common& common, metrics::Samples& samples) {
+void measure_clients(const Common& common, const TlsServer* tls, metrics::Samples& samples) {
   const Shared& shared = common.shared;
   samples.add(counters::kClients, common.clients.size());
   samples.add(counters::kBlockedClients, shared.fan_out->waiters().size());
@@ -59,9 +59,7 @@ void measure_clients(const Common& common, metrics::Samples& samples) {
   samples.add(counters::kRequestsInFlight, common.scheduler.under_way());
   samples.add(counters::kRequestsWaiting, common.scheduler.waiting());
   samples.add(counters::kBuffered, common.buffers.shared_bytes());
-  if (shared.access && shared.access->tls() != nullptr) {
-    measure_certificate(*shared.access->tls(), samples);
-  }
+  if (tls != nullptr) measure_certificate(*tls, samples);
 }
 
 }  // namespace steward::gateway

@@ -2,10 +2,11 @@
 #pragma once
 
 #include "common/samples.h"
-#include "gateway/client.h"
+#include "gateway/common.h"
+#include "gateway/tls.h"
 
 namespace steward::gateway {
 
-void measure_clients(const Common& common, metrics::Samples& samples);
+void measure_clients(const Common& common, const TlsServer* tls, metrics::Samples& samples);
 
 }  // namespace steward::gateway

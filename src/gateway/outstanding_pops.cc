@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/host.h"
+
 namespace steward::gateway {
 
 connect::Backend::Callback OutstandingPops::add(std::optional<OrderedPop> pop, Duration now,
                                                 Callback done) {
   const auto place = pops_.insert(pops_.end(), Entry{std::move(pop), now, std::move(done)});
-  return [weak = weak_from_this(), place](Result<connect::Answer> answer) {
-    if (const auto self = weak.lock()) self->on_answer(place, std::move(answer));
-  };
+  return while_alive(this, std::bind_front(&OutstandingPops::on_answer, this, place));
 }
 
 void OutstandingPops::on_answer(std::list<Entry>::iterator place, Result<connect::Answer> answer) {
@@ -53,13 +53,11 @@ void OutstandingPops::probe_cluster() {
   if (std::exchange(is_probing_, true)) return;
   kv::Request request;
   request.set_wants_memory(true);
-  backend_.submit(request.SerializeAsString(), false,
-                  [weak = weak_from_this()](const Result<connect::Answer>& answer) {
-                    const auto self = weak.lock();
-                    if (!self) return;
-                    self->is_probing_ = false;
-                    if (answer) self->note_progress();
-                  });
+  const auto done = [this](const Result<connect::Answer>& answer) {
+    is_probing_ = false;
+    if (answer) note_progress();
+  };
+  backend_.submit(request.SerializeAsString(), false, while_alive(this, done));
 }
 
 void OutstandingPops::note_progress() {

@@ -1,7 +1,5 @@
 #include "gateway/packer.h"
 
-#include <boost/asio/post.hpp>
-
 #include "wire/pack.h"
 
 namespace steward::gateway {
@@ -29,7 +27,7 @@ const Manner& manner_of(Packer::Kind kind, const connect::Backend& backend) {
 
 void Packer::add(Kind kind, Bytes payload, connect::Backend::Callback done) {
   if (!backend_.takes_packs()) return send_alone(kind, std::move(payload), std::move(done));
-  Line& line = lines_.try_emplace(kind, context_).first->second;
+  Line& line = lines_[kind];
   const std::size_t bytes = sizeof(std::uint32_t) + payload.size();
   const Manner& manner = manner_of(kind, backend_);
   if (line.bytes + bytes > manner.bytes || line.parts.size() == wire::kMaxParts) flush(kind);
@@ -48,34 +46,28 @@ void Packer::send_alone(Kind kind, Bytes payload, connect::Backend::Callback don
 }
 
 void Packer::flush_after(Duration pause, Kind kind) {
-  Line& line = lines_.at(kind);
-  auto then = [weak = weak_from_this(), kind](const boost::system::error_code& error = {}) {
-    if (const auto self = weak.lock(); self && !error) self->flush(kind);
-  };
-  if (pause == 0ms) return boost::asio::post(context_, std::move(then));
-  line.timer.expires_after(pause);
-  line.timer.async_wait(std::move(then));
+  const auto then = [this, kind] { flush(kind); };
+  if (pause == 0ms) return host_.post(while_alive(this, then));
+  lines_.at(kind).timer = host_.after(pause, then);
 }
 
 void Packer::flush(Kind kind) {
   Line& line = lines_.at(kind);
   line.expected = 0;
   if (line.parts.empty()) return;
-  line.timer.cancel();
+  line.timer.reset();
   ++line.under_way;
   line.bytes = 0;
   std::vector<BytesView> payloads;
   for (const Part& part : line.parts) payloads.push_back(part.payload);
   const bool packed = payloads.size() > 1;
   Bytes payload = packed ? wire::pack_of(payloads) : std::move(line.parts.front().payload);
-  auto done = [weak = weak_from_this(), kind,
+  auto done = [this, kind,
                parts = std::exchange(line.parts, {})](Result<connect::Answer> answer) mutable {
-    const auto self = weak.lock();
-    if (!self) return;
-    self->unpack(kind, parts, std::move(answer));
-    self->landed(kind, parts.size());
+    unpack(kind, parts, std::move(answer));
+    landed(kind, parts.size());
   };
-  send(kind, std::move(payload), packed, std::move(done));
+  send(kind, std::move(payload), packed, while_alive(this, std::move(done)));
 }
 
 // Without the pause clients stay in two groups, each of which waits for the batch of the other.

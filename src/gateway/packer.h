@@ -3,17 +3,16 @@
 // leaves together. While packs of its kind are under way the next one gathers until they are
 // answered, or for a moment.
 //
-// On the context's thread. Made with make_shared; `backend` and `seen` outlive it.
+// On the host's thread. Made with make_shared; `backend` and `seen` outlive it.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <map>
 #include <memory>
 #include <vector>
 
 #include "client/connect/backend.h"
 #include "common/time.h"
+#include "gateway/host.h"
 
 namespace steward::gateway {
 
@@ -30,8 +29,8 @@ class Packer : public std::enable_shared_from_this<Packer> {
   };
 
   // `seen`: reads are answered from no older state.
-  Packer(boost::asio::io_context& context, connect::Backend& backend, const Sequence& seen)
-      : context_(context), backend_(backend), seen_(seen) {}
+  Packer(Host& host, connect::Backend& backend, const Sequence& seen)
+      : host_(host), backend_(backend), seen_(seen) {}
 
   // `done` is called as the backend would.
   void add(Kind kind, Bytes payload, connect::Backend::Callback done);
@@ -46,12 +45,11 @@ class Packer : public std::enable_shared_from_this<Packer> {
     connect::Backend::Callback done;
   };
   struct Line {
-    explicit Line(boost::asio::io_context& context) : timer(context) {}
     std::vector<Part> parts;
     std::size_t bytes = 0;
     std::size_t under_way = 0;
     std::size_t expected = 0;  // have just been answered, and have not asked again yet
-    boost::asio::steady_timer timer;
+    Host::Timer timer;
   };
 
   void flush_after(Duration pause, Kind kind);
@@ -60,7 +58,7 @@ class Packer : public std::enable_shared_from_this<Packer> {
   void send(Kind kind, Bytes payload, bool packed, connect::Backend::Callback done);
   void unpack(Kind kind, std::vector<Part>& parts, Result<connect::Answer> answer);
 
-  boost::asio::io_context& context_;
+  Host& host_;
   connect::Backend& backend_;
   const Sequence& seen_;
   std::map<Kind, Line> lines_;

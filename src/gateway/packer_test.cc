@@ -4,6 +4,7 @@
 
 #include <deque>
 
+#include "gateway/asio_host.h"
 #include "wire/pack.h"
 
 namespace steward::gateway {
@@ -37,9 +38,10 @@ class PackerTest : public testing::Test, public connect::Backend {
   }
 
   boost::asio::io_context context_;
+  AsioHost host_{context_};
   Sequence seen_ = 0;
   bool takes_packs_ = true;
-  std::shared_ptr<Packer> packer_ = std::make_shared<Packer>(context_, *this, seen_);
+  std::shared_ptr<Packer> packer_ = std::make_shared<Packer>(host_, *this, seen_);
   std::deque<Sent> sent_;
   Told told_;
 };

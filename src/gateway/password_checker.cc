@@ -1,10 +1,7 @@
 #include "gateway/password_checker.h"
 
-#include <algorithm>
-#include <boost/asio/post.hpp>
 #include <utility>
 
-#include "crypto/password_hash.h"
 #include "service/access/access_rule.h"
 
 namespace steward::gateway {
@@ -28,33 +25,20 @@ std::shared_ptr<const PasswordCheck> PasswordChecker::check(Attempt attempt,
     }
     checks_[id] = std::move(fresh);
     running_.insert(attempt.host);
-    start(id, std::move(attempt));
+    host_.find_hash(std::move(attempt.password), std::move(attempt.hashes),
+                    while_alive(this, [this, id](const Bytes& hash) { finish(id, hash); }));
   }
   const auto& known = checks_.at(id);
   if (known->state == PasswordCheck::State::kRunning) known->waiters.push_back(std::move(on_done));
   return known;
 }
 
-void PasswordChecker::start(const crypto::Digest& id, Attempt attempt) {
-  if (!worker_) worker_.emplace(1);
-  auto work = [&context = context_, weak = weak_from_this(), id, attempt = std::move(attempt)] {
-    const auto right = std::ranges::find_if(attempt.hashes, [&attempt](const Bytes& hash) {
-      return crypto::is_password_of(hash, attempt.password);
-    });
-    Bytes credential(right == attempt.hashes.end() ? BytesView() : kv::credential_of(*right));
-    boost::asio::post(context, [weak, id, credential = std::move(credential)] {
-      if (const auto self = weak.lock()) self->finish(id, credential);
-    });
-  };
-  boost::asio::post(*worker_, std::move(work));
-}
-
-void PasswordChecker::finish(const crypto::Digest& id, const Bytes& credential) {
+void PasswordChecker::finish(const crypto::Digest& id, const Bytes& right_hash) {
   const std::shared_ptr<PasswordCheck> done = checks_.at(id);
   done->state = PasswordCheck::State::kDone;
-  done->credential = credential;
+  done->credential = kv::credential_of(right_hash);
   running_.erase(running_.find(done->host));
-  if (credential.empty()) {
+  if (done->credential.empty()) {
     checks_.erase(id);
   } else {
     remembered_.push_back(id);

@@ -1,21 +1,19 @@
-// Checks passwords against slow hashes on a thread of its own. Equal attempts share one check, and
+// Has the host check passwords against their slow hashes. Equal attempts share one check, and
 // the latest successful ones are remembered by a keyed digest. Call it on the thread of the
-// io_context, which outlives it. Make it with make_shared.
+// host, which outlives it. Make it with make_shared.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/thread_pool.hpp>
 #include <cstddef>
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <vector>
 
 #include "crypto/secret.h"
 #include "crypto/sha256.h"
+#include "gateway/host.h"
 
 namespace steward::gateway {
 
@@ -42,22 +40,20 @@ class PasswordChecker : public std::enable_shared_from_this<PasswordChecker> {
     Bytes host;                 // from which it comes
   };
 
-  explicit PasswordChecker(boost::asio::io_context& context) : context_(context) {}
+  explicit PasswordChecker(Host& host) : host_(host) {}
 
   crypto::Digest id_of(const Attempt& attempt) const;
   // If the check is still running, `on_done` is called when it has ended.
   std::shared_ptr<const PasswordCheck> check(Attempt attempt, std::function<void()> on_done);
 
  private:
-  void start(const crypto::Digest& id, Attempt attempt);
-  void finish(const crypto::Digest& id, const Bytes& credential);
+  void finish(const crypto::Digest& id, const Bytes& right_hash);
 
-  boost::asio::io_context& context_;
+  Host& host_;
   const crypto::SecretBytes key_ = crypto::SecretBytes::random(32);
   std::map<crypto::Digest, std::shared_ptr<PasswordCheck>> checks_;  // running or remembered
   std::deque<crypto::Digest> remembered_;                            // The oldest is first.
-  std::multiset<Bytes> running_;                    // the host of each running check
-  std::optional<boost::asio::thread_pool> worker_;  // from the first check on
+  std::multiset<Bytes> running_;  // the host of each running check
 };
 
 }  // namespace steward::gateway

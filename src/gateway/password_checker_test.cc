@@ -5,6 +5,7 @@
 #include <boost/asio/executor_work_guard.hpp>
 
 #include "crypto/password_hash.h"
+#include "gateway/asio_host.h"
 #include "service/access/access_rule.h"
 
 namespace steward::gateway {
@@ -23,7 +24,8 @@ class PasswordCheckerTest : public testing::Test {
   }
 
   boost::asio::io_context context_;
-  std::shared_ptr<PasswordChecker> checker_ = std::make_shared<PasswordChecker>(context_);
+  AsioHost host_{context_};
+  std::shared_ptr<PasswordChecker> checker_ = std::make_shared<PasswordChecker>(host_);
   Bytes hash_ = *crypto::hash_password("right");
   int done_ = 0;
 };

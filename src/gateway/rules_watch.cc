@@ -14,12 +14,9 @@ void RulesWatch::start() {
 }
 
 connect::Backend::Callback RulesWatch::then(Step step) {
-  return [weak = weak_from_this(), step](const Result<connect::Answer>& answer) {
-    const auto self = weak.lock();
-    if (!self) return;
-    if (!answer) return self->await_after_pause();
-    std::invoke(step, *self, *answer);
-  };
+  return while_alive(this, [this, step](const Result<connect::Answer>& answer) {
+    answer ? std::invoke(step, *this, *answer) : await_after_pause();
+  });
 }
 
 void RulesWatch::await() {
@@ -28,10 +25,7 @@ void RulesWatch::await() {
 }
 
 void RulesWatch::await_after_pause() {
-  pause_.expires_after(100ms);
-  pause_.async_wait([weak = weak_from_this()](const boost::system::error_code& error) {
-    if (const auto self = weak.lock(); self && !error) self->await();
-  });
+  pause_ = host_.after(100ms, [this] { await(); });
 }
 
 void RulesWatch::on_signal(const connect::Answer& answer) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "gateway/asio_host.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::gateway {
@@ -45,13 +46,14 @@ class RulesWatchTest : public testing::Test, public connect::Backend {
   }
 
   boost::asio::io_context context_;
+  AsioHost host_{context_};
   Sequence seen_ = 0;
   Permissions copy_;
   int changes_ = 0;
   std::string asked_;
   Callback done_;
   std::shared_ptr<RulesWatch> watch_ =
-      std::make_shared<RulesWatch>(context_, *this, seen_, copy_, [this] { ++changes_; });
+      std::make_shared<RulesWatch>(host_, *this, seen_, copy_, [this] { ++changes_; });
 };
 
 TEST_F(RulesWatchTest, AClusterWithoutRulesIsNeverQueried) {

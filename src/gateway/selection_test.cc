@@ -1,6 +1,7 @@
 #include "gateway/selection.h"
 
 #include "gateway/connection.h"
+#include "gateway/testing/idle_host.h"
 #include "service/testing/guarded_store_case.h"
 
 namespace steward::gateway {
@@ -20,7 +21,7 @@ class Selection : public kv::GuardedStoreTest {
   }
   bool is_refused(const Bytes& lines) { return say(lines).find("--any-database") != Bytes::npos; }
 
-  Shared shared_;
+  Shared shared_{idle_host()};
   Connection connection_{shared_, "a", "b"};
 };
 

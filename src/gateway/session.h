@@ -1,21 +1,19 @@
 // The state of one client's connection and what all connections of a gateway share. One thread.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "client/connect/backend.h"
-#include "crypto/secret.h"
-#include "gateway/access.h"
 #include "gateway/acl_log.h"
+#include "gateway/host.h"
+#include "gateway/passwords.h"
 #include "gateway/permissions.h"
 #include "gateway/resp.h"
 #include "gateway/users.h"
@@ -28,8 +26,6 @@ namespace steward::gateway {
 
 // What clients and their libraries take this gateway for.
 inline constexpr std::string_view kRedisVersion = "7.0.15";
-
-using Clock = std::chrono::steady_clock;
 
 class FanOut;
 class PasswordChecker;
@@ -63,8 +59,8 @@ struct Session {
   bool lacks_database = false;          // A later SELECT was refused.
   std::vector<ParsedCommand> queued;    // by MULTI
   WatchedKeys watched;
-  Clock::time_point connected{};
-  Clock::time_point active{};
+  Instant connected{};
+  Instant active{};
   std::size_t channels = 0;  // These two count the confirmed subscriptions.
   std::size_t patterns = 0;
   // It gives the connection a turn in a later event. A copy may outlive the connection.
@@ -87,7 +83,8 @@ class Refusals {
 
 // What the subscribers of a gateway take together.
 struct Subscribers {
-  std::set<Subscriber*> all;  // that have ever sent a command on subscriptions
+  // These have ever sent a command on subscriptions. The key is the id of the session.
+  std::map<std::uint64_t, Subscriber*> all;
   std::size_t topic_bytes = 0;
   std::size_t queued_bytes = 0;
   std::size_t max_queued_bytes = SIZE_MAX;
@@ -98,11 +95,12 @@ struct Subscribers {
 };
 
 struct Shared {
-  const Passwords* passwords() const { return access ? access->passwords() : nullptr; }
+  explicit Shared(Host& environment) : host(environment) {}
 
-  std::optional<Access> access;     // none: anybody's
-  bool linearizable_reads = false;  // CONFIG SET steward-read
-  bool accountability = false;      // of the cluster behind
+  Host& host;
+  std::function<const Passwords*()> passwords = [] { return nullptr; };  // Null asks for none.
+  bool linearizable_reads = false;                                       // CONFIG SET steward-read
+  bool accountability = false;                                           // of the cluster behind
   bool any_database = false;
   Duration request_deadline = connect::kRequestDeadline;
   std::uint32_t max_connections = 10'000;
@@ -118,16 +116,16 @@ struct Shared {
   Refusals revoked;   // Their user or password was removed.
   Users users;
   Permissions permissions;
-  AclLog acl_log;
+  AclLog acl_log{host};
   Subscribers subscribers;
   // Only users with passwords need the first, and only subscriptions the second. Without that, a
   // blocking pop times out at once.
   std::shared_ptr<PasswordChecker> password_checker;
   std::shared_ptr<FanOut> fan_out;
-  Clock::time_point started = Clock::now();
+  Instant started = host.now();
   std::map<std::uint64_t, const Session*> sessions;
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;
-  kv::SenderClock clock{read_u64(crypto::SecretBytes::random(8).view(), 0)};
+  kv::SenderClock clock{host.random()};
 };
 
 }  // namespace steward::gateway

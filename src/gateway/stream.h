@@ -1,65 +1,54 @@
-// A client's socket, with or without TLS, which never blocks: what cannot be done now fails with
-// would_block, and is tried again when wait_input or wait_output calls back. One thread, and one
-// wait of each kind at a time.
+// The bytes to and from one client. No call blocks: after kWouldBlock, try again when wait_input or
+// wait_output calls back. One thread uses it, with one wait of each kind at a time.
 #pragma once
 
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/ip/tcp.hpp>
+#include <cstddef>
 #include <functional>
-#include <optional>
+#include <span>
 #include <string>
 
-#include "gateway/tls.h"
+#include "common/bytes.h"
 
 namespace steward::gateway {
 
-// As people write it: "[::1]:6379".
-std::string name_of(const boost::asio::ip::tcp::endpoint& endpoint);
+enum class Io { kDone, kWouldBlock, kEnded };
+
+// The steps that come before the first read of a stream with TLS.
+class Handshake {
+ public:
+  virtual ~Handshake() = default;
+
+  // Looks whether the first byte begins a handshake. `reason` stays empty if none has come.
+  virtual Io greet(std::string& reason) = 0;
+  // It costs about a millisecond when it does something. `reason` says why it has failed.
+  virtual Io shake(std::string& reason) = 0;
+};
 
 class Stream {
  public:
-  using Error = boost::system::error_code;
-  using Handler = std::function<void(const Error&)>;
+  using Handler = std::function<void(bool has_failed)>;
+  struct Transfer {
+    Io outcome = Io::kDone;
+    std::size_t bytes = 0;
+  };
 
-  static bool would_block(const Error& error);
+  virtual ~Stream() = default;
 
-  // `tls`: null for none.
-  Stream(boost::asio::ip::tcp::socket socket, const TlsServer* tls);
+  virtual Handshake* tls() { return nullptr; }
+  virtual std::string local_name() const = 0;
 
-  bool has_tls() const { return has_tls_; }
-  std::string local_name() const;
-  // The next byte of the socket, which stays there: before a handshake it tells who it is.
-  std::optional<char> peek(Error& error);
-  // Costs about a millisecond when it does something. `reason`: why it failed.
-  void handshake(Error& error, std::string& reason);
+  virtual Transfer read_some(std::span<char> buffer) = 0;
+  virtual Transfer write_some(BytesView bytes) = 0;
+  virtual void wait_input(Handler handler) = 0;
+  virtual void wait_output(Handler handler) = 0;
 
-  std::size_t read_some(boost::asio::mutable_buffer buffer, Error& error);
-  std::size_t write_some(boost::asio::const_buffer buffer, Error& error);
-
-  // There may be input. After write_some would have blocked, there may be room.
-  void wait_input(Handler handler);
-  void wait_output(Handler handler);
-
-  // Bytes past TLS, for who does not speak it; they leave at once or not at all.
-  void write_plainly(std::string_view text);
   // Whether the other side sends no more, even if some of its input is still unread.
-  bool has_hung_up();
+  virtual bool has_hung_up() = 0;
   // Whether closing loses nothing that was written: with input unread it is a reset.
-  bool delivered();
+  virtual bool delivered() = 0;
   // Bytes written that the other side has yet to acknowledge.
-  std::size_t undelivered();
-  void close();
-
- private:
-  using Wait = boost::asio::ip::tcp::socket::wait_type;
-  void fail(int result, Error& error);
-
-  boost::asio::ip::tcp::socket socket_;
-  bool has_tls_;
-  TlsSession session_;             // null: no TLS, or no memory for it
-  Wait wanted_ = Wait::wait_read;  // by the last operation of TLS, which may read in order to write
-  bool drained_ = true;            // the last read found nothing more; else TLS may hold something
-  bool sound_ = false;             // the session can still be ended in due form
+  virtual std::size_t undelivered() = 0;
+  virtual void close() = 0;
 };
 
 }  // namespace steward::gateway

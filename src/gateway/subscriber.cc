@@ -46,7 +46,7 @@ kv::Topic SubscriptionVerb::topic(const Bytes& argument, const kv::Login& login)
 
 Subscriber::~Subscriber() {
   leave_all();
-  shared_.subscribers.all.erase(this);
+  shared_.subscribers.all.erase(session_.id);
 }
 
 // --- commands
@@ -68,7 +68,7 @@ bool Subscriber::can_take(const SubscriptionVerb& verb, const kv::Command& comma
 
 void Subscriber::take(const SubscriptionVerb& verb, const kv::Command& command,
                       std::optional<std::string> error) {
-  shared_.subscribers.all.insert(this);
+  shared_.subscribers.all.try_emplace(session_.id, this);
   if (!error) error = check_limits(verb, command);
   Change& change = pending_.emplace_back(Change{verb, std::move(error), command.args_size() == 1});
   if (!change.error) {

@@ -2,18 +2,18 @@
 // takes a millisecond: a crowd of clients that come at once delays nobody by more than one of them.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/post.hpp>
 #include <deque>
 #include <functional>
 #include <memory>
 
+#include "gateway/host.h"
+
 namespace steward::gateway {
 
-// On the context's thread; held by its owner and by the piece under way.
+// Make it with make_shared. The pieces that still wait when it ends are dropped.
 class Turns : public std::enable_shared_from_this<Turns> {
  public:
-  explicit Turns(boost::asio::io_context& context) : context_(context) {}
+  explicit Turns(Host& host) : host_(host) {}
 
   void add(std::function<void()> piece) {
     pieces_.push_back(std::move(piece));
@@ -22,14 +22,14 @@ class Turns : public std::enable_shared_from_this<Turns> {
 
  private:
   void next() {
-    boost::asio::post(context_, [self = shared_from_this()] {
-      self->pieces_.front()();
-      self->pieces_.pop_front();
-      if (!self->pieces_.empty()) self->next();
-    });
+    host_.post(while_alive(this, [this] {
+      pieces_.front()();
+      pieces_.pop_front();
+      if (!pieces_.empty()) next();
+    }));
   }
 
-  boost::asio::io_context& context_;
+  Host& host_;
   std::deque<std::function<void()>> pieces_;
 };
 

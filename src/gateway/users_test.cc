@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "gateway/connection.h"
+#include "gateway/testing/idle_host.h"
 #include "service/audit/testing/audited_service_case.h"
 
 namespace steward::gateway {
@@ -35,7 +36,7 @@ class GatewayUsers : public audit::AuditedServiceTest {
     return service_->graph().user_of(update).substr(audit::kClientKeyBytes);
   }
 
-  Shared shared_;
+  Shared shared_{idle_host()};
   Connection one_{shared_, "a", "b"};
   Connection other_{shared_, "c", "d"};
 };

@@ -10,6 +10,7 @@
 #include "common/wall_clock.h"
 #include "crypto/group_keys.h"
 #include "crypto/secret.h"
+#include "gateway/asio_host.h"
 #include "gateway/packer.h"
 #include "gateway/resp.h"
 #include "library/watches.h"
@@ -84,8 +85,8 @@ class Client::Impl {
     auto backend = connect::ClusterBackend::open(context_, std::move(options));
     if (!backend) return backend.error();
     backend_ = std::move(*backend);
-    packer_ = std::make_shared<gateway::Packer>(context_, *backend_, seen_);
-    watches_ = std::make_unique<Watches>(context_, *backend_, seen_, provenance_);
+    packer_ = std::make_shared<gateway::Packer>(host_, *backend_, seen_);
+    watches_ = std::make_unique<Watches>(host_, *backend_, seen_, provenance_);
     thread_ = std::thread([this] {
       const auto work = boost::asio::make_work_guard(context_);
       while (open_ > 0) context_.run_one();
@@ -219,6 +220,7 @@ class Client::Impl {
   }
 
   boost::asio::io_context context_{1};
+  gateway::AsioHost host_{context_};
   std::unique_ptr<connect::ClusterBackend> backend_;
   Sequence seen_ = 0;
   Duration deadline_{};

@@ -1,7 +1,6 @@
 #include "library/watches.h"
 
 #include <algorithm>
-#include <boost/asio/post.hpp>
 #include <string>
 #include <utility>
 
@@ -80,7 +79,7 @@ void Watches::add(Bytes prefix, Watch::Callback callback, std::optional<std::uin
   Entry& entry = entries_[id];
   entry.registered = std::move(registered);
   entry.state = std::make_shared<WatchState>(
-      std::move(callback), [this, id] { boost::asio::post(context_, [this, id] { remove(id); }); });
+      std::move(callback), [this, id] { host_.post([this, id] { remove(id); }); });
   entry.topic.set_kind(kv::Topic::PREFIX);
   entry.topic.set_name(std::move(prefix));
   entry.topic.mutable_login()->set_key_only(true);
@@ -89,7 +88,7 @@ void Watches::add(Bytes prefix, Watch::Callback callback, std::optional<std::uin
   const auto listener = [this, id](const std::vector<Notice>& notices) {
     id == founder_ ? on_shared_notices(notices) : on_own_notices(id, notices);
   };
-  entry.own = std::make_shared<gateway::LogFollower>(context_, backend_, seen_, listener, from);
+  entry.own = std::make_shared<gateway::LogFollower>(host_, backend_, seen_, listener, from);
   entry.own_handle = entry.own->subscribe(entry.topic);
 }
 
@@ -109,7 +108,7 @@ void Watches::remove(Id id) {
 void Watches::join_shared(Entry& entry) {
   if (!shared_) {
     shared_ = std::make_shared<gateway::LogFollower>(
-        context_, backend_, seen_,
+        host_, backend_, seen_,
         [this](const std::vector<Notice>& notices) { on_shared_notices(notices); });
   }
   entry.shared_handle = shared_->subscribe(entry.topic);

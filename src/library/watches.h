@@ -12,6 +12,7 @@
 #include <optional>
 #include <vector>
 
+#include "gateway/asio_host.h"
 #include "gateway/log_follower.h"
 #include "service/audit/provenance.h"
 #include "steward/client.h"
@@ -48,13 +49,13 @@ class Watches {
   using Registered = Client::Done<std::shared_ptr<WatchState>>;
 
   // All four outlive it.
-  Watches(boost::asio::io_context& context, connect::Backend& backend, Sequence& seen,
+  Watches(gateway::AsioHost& host, connect::Backend& backend, Sequence& seen,
           audit::Provenance& provenance)
-      : context_(context), backend_(backend), seen_(seen), provenance_(provenance) {}
+      : host_(host), backend_(backend), seen_(seen), provenance_(provenance) {}
 
   void add(Bytes prefix, Watch::Callback callback, std::optional<std::uint64_t> from,
            Registered registered);
-  // Afterwards no handle uses this object or the context.
+  // Afterwards no handle uses this object or the host.
   void cancel_all();
 
  private:
@@ -84,7 +85,7 @@ class Watches {
   void take(Entry& entry, const Notice& notice, const gateway::LogFollower& follower);
   void take_change(WatchState& state, const Notice& notice);
 
-  boost::asio::io_context& context_;
+  gateway::AsioHost& host_;
   connect::Backend& backend_;
   Sequence& seen_;
   audit::Provenance& provenance_;

@@ -57,6 +57,7 @@ class LateFollowers : public testing::Test {
   }
 
   boost::asio::io_context context_;
+  gateway::AsioHost host_{context_};
   LocalBackend backend_{context_};
   Sequence seen_ = 0;
   std::uint64_t begins_at_ = 0;
@@ -67,12 +68,12 @@ TEST_F(LateFollowers, ANewWatchDoesNotWaitForOneThatResumes) {
   Bytes original;
   Bytes resumed;
   Bytes fresh;
-  Watches earlier(context_, backend_, seen_, provenance);
+  Watches earlier(host_, backend_, seen_, provenance);
   const std::uint64_t position = watch(earlier, original);
   set("a");
 
   SlowFirstRead slow(backend_);
-  Watches watches(context_, slow, seen_, provenance);
+  Watches watches(host_, slow, seen_, provenance);
   watch(watches, resumed, position);
   ASSERT_TRUE(slow.first_read);
   watch(watches, fresh);
@@ -89,8 +90,8 @@ TEST_F(LateFollowers, ANewWatchDoesNotWaitForOneThatResumes) {
 
 // A stall of the machine lengthens both sides of the comparison.
 TEST_F(LateFollowers, TheSubscriberTimeoutCountsFromTheArrivalOfAConfirmation) {
-  gateway::Shared shared;
-  shared.fan_out = std::make_shared<gateway::FanOut>(context_, backend_, seen_, shared);
+  gateway::Shared shared(host_);
+  shared.fan_out = std::make_shared<gateway::FanOut>(backend_, seen_, shared);
   gateway::Connection connection(shared, "test:1", "test:2");
   connection.set_wake([] {});
   backend_.withhold_answers(true, false);

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "client/connect/backend.h"
+#include "gateway/access.h"
 #include "gateway/connection.h"
+#include "gateway/testing/idle_host.h"
 #include "service/kv/kv_store.h"
 #include "service/testing/new_store.h"
 
@@ -20,7 +22,7 @@ class LocalConnection {
  public:
   explicit LocalConnection(kv::KvStore& store) : LocalConnection(store, {}) {}
   LocalConnection(kv::KvStore& store, std::optional<gateway::Access> access) : store_(store) {
-    shared_.access = std::move(access);
+    if (access) shared_.passwords = [passwords = *access->passwords()] { return &passwords; };
     connection_ = std::make_unique<gateway::Connection>(shared_, "test:1", "test:2");
   }
 
@@ -55,7 +57,7 @@ class LocalConnection {
   }
 
   kv::KvStore& store_;
-  gateway::Shared shared_;
+  gateway::Shared shared_{gateway::idle_host()};
   std::unique_ptr<gateway::Connection> connection_;
   std::uint64_t updates_ = 0;
   std::uint64_t queries_ = 0;
