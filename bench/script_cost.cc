@@ -27,6 +27,7 @@
 
 #include "common/check.h"
 #include "script_shapes.h"
+#include "service/kv/command_table.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/request_runner.h"
 #include "service/kv/request_trace.h"
@@ -136,8 +137,8 @@ class TimedScripts {
                               .trace = &trace,
                               .own_time = kNow};
     const double begun = thread_ms();
-    const kv::Cost cost =
-        kv::run_update(keys, request, setting, 0, response, kv::Access::kReadWrite);
+    const kv::Cost cost = kv::run_update(keys, kv::check(request, setting.rules), setting, 0,
+                                         response, kv::Access::kReadWrite);
     const bool touches_keys = !trace.scripts.reads.empty() || trace.scripts.reads_all;
     if (touches_keys) ++uses_;
     return {thread_ms() - begun, cost.work, touches_keys};

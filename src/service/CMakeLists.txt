@@ -4,15 +4,15 @@ set(collections algebra_commands.cc blocking.cc collection.cc collection_call.cc
 list(TRANSFORM collections PREPEND collections/)
 steward_library(service
   SOURCES audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
-    audit/order_words.cc audit/reserve.cc audit/touched.cc audit/conversion.cc
-    audit/request_form.cc audit/live_store.cc audit/named_reads.cc audit/store_without_graph.cc
+    audit/order_words.cc audit/reserve.cc audit/conversion.cc
+    audit/request_form.cc audit/named_reads.cc audit/store_without_graph.cc
     audit/audited_service.cc audit/history.cc audit/last_writers.cc audit/paged_log.cc
     audit/provenance.cc audit/questions.cc audit/regeneration.cc kv/command_table.cc
     kv/footprint.cc kv/glob.cc kv/keyspace.cc kv/kv_store.cc kv/legacy/paged_map.cc kv/reply.cc
     kv/request_runner.cc kv/key_hash.cc audit/legacy/writer_buckets.cc
     audit/execution_trace.cc kv/deadlines.cc kv/expiry_commands.cc kv/number_commands.cc
     kv/key_commands.cc kv/script_commands.cc kv/script_store.cc
-    kv/call.cc kv/checked_command.cc kv/set_options.cc kv/unsupported.cc
+    kv/admin_commands.cc kv/parsed_request.cc kv/call.cc kv/checked_command.cc kv/set_options.cc kv/unsupported.cc
     kv/own_time.cc kv/request_timing.cc kv/sender_times.cc
     kv/search_commands.cc kv/string_commands.cc kv/message_commands.cc
     access/access_rule.cc access/permit.cc access/rule_table.cc
@@ -37,7 +37,7 @@ steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test
     TimedStore.NoWriteRepliesWithMoreThanOneValue)
 steward_test(guarded_store
   SOURCES access/permit_test.cc audit/live_store_test.cc messages/broker_test.cc
-    messages/wild_parts_test.cc kv/checked_command_test.cc
+    messages/wild_parts_test.cc kv/checked_command_test.cc kv/store_parts_test.cc
     audit/member_writers_test.cc collections/collection_call_test.cc collections/ordered_tree_test.cc
   DEPS steward_service HEADERS wire JOINED)
 steward_test(script_room SOURCES kv/script_room_test.cc DEPS steward_service HEADERS wire

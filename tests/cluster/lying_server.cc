@@ -9,9 +9,9 @@
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/service_setup.h"
+#include "service/built_in.h"
 #include "service/kv/kv.pb.h"
 #include "service/messages/messages.pb.h"
-#include "service/signals.h"
 #include "steward/state_machine.h"
 
 namespace steward {
@@ -72,7 +72,7 @@ Bytes falsify(const Bytes& result) {
   return response.SerializeAsString();
 }
 
-class Liar final : public StateMachine, public Signals {
+class Liar final : public StateMachine, public BuiltInService {
  public:
   explicit Liar(std::unique_ptr<StateMachine> honest) : honest_(std::move(honest)) {}
 
@@ -90,8 +90,7 @@ class Liar final : public StateMachine, public Signals {
 
   // It announces messages that do not exist.
   std::uint64_t signal(wire::Signal which) const override {
-    return dynamic_cast<const Signals&>(*honest_).signal(which) +
-           (which == wire::Signal::kMessages ? 1000 : 0);
+    return built_in_of(*honest_).signal(which) + (which == wire::Signal::kMessages ? 1000 : 0);
   }
 
  private:

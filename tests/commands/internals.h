@@ -9,6 +9,7 @@
 #include "gateway/connection.h"
 #include "service/audit/audited_service.h"
 #include "service/kv/command_table.h"
+#include "service/kv/footprint.h"
 #include "service/testing/new_store.h"
 #include "transcript.h"
 
@@ -71,15 +72,17 @@ inline std::string in_words(const audit::Touched& touched) {
 // What the graph learns before a request runs.
 inline std::string footprint_of(const Store& store, const Bytes& client, const Bytes& payload,
                                 Rules rules) {
-  const Bytes permitted = store.without_forbidden(client, payload).value_or(payload);
-  return in_words(audit::touched_by(store, permitted, rules)) +
-         (store.is_divisible(payload) ? " divisible" : "");
+  STEWARD_CHECK(store.rules().is(rules));
+  return in_words(store.permitted_footprint(store, client, kv::ParsedRequest(payload))) +
+         (kv::is_divisible(payload) ? " divisible" : "");
 }
 
 // What it learns afterwards.
 inline std::string history_of(const Store& store, const Bytes& payload, const Bytes& result) {
-  const auto [kept, replies] = store.accepted(payload, result).value_or(AcceptedPart{"all", ""});
-  return store.describe(payload) + in_words(store.touched_by_scripts()) + kept + replies;
+  const auto [kept, replies] =
+      store.accepted(kv::ParsedRequest(payload), result).value_or(AcceptedPart{"all", ""});
+  return kv::title_of(payload, store.rules()) + in_words(store.touched_by_scripts()) + kept +
+         replies;
 }
 
 // Sends the commands at once to a new connection. Returns its requests, and then its output.

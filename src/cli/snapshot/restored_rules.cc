@@ -19,7 +19,7 @@
 namespace steward::cli {
 namespace {
 
-constexpr PageKey kPageOfAcl = state::kServicePages + kv::KvStore::kAccessPage;
+constexpr PageKey kPageOfAcl = state::kServicePages + kv::kAccessPage;
 
 // Another service may have a page with the same key, which then holds no rules.
 kv::RuleSet rules_in_page(BytesView page) {

@@ -54,7 +54,7 @@ std::optional<verify::CheckedUpdate> ClockReporter::on_timer(UnixMs clock) {
 }
 
 UnixMs ClockReporter::lag_at(UnixMs clock) const {
-  const Timed* deadlines = execution_.service().deadlines();
+  const BuiltInService* deadlines = execution_.service().deadlines();
   if (deadlines == nullptr) return 0;
   return clock - std::min(clock, deadlines->next_expiry(execution_.clock().now()).value_or(clock));
 }
@@ -71,7 +71,7 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
     return clock;
   }
   if (execution_.service().deadlines() == nullptr) return std::nullopt;
-  const Timed& deadlines = *execution_.service().deadlines();
+  const BuiltInService& deadlines = *execution_.service().deadlines();
   // Each batch removes only some of the expired keys, and a report causes the next batch.
   const bool has_backlog = deadlines.has_garbage() || deadlines.next_expiry(0) <= agreed;
   if (has_backlog && (is_relied_on || since_batch_ >= kPatience)) {

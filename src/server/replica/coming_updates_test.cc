@@ -10,7 +10,7 @@
 namespace steward::replica {
 namespace {
 
-class PayloadList final : public ReadsAhead {
+class PayloadList final : public BuiltInService {
  public:
   void predict_reads(BytesView payload, const Visit& /*visit*/) override {
     payloads.emplace_back(payload);

@@ -159,7 +159,7 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
 void ClientAnswers::answer_signals() {
   if (!execution_.has_state()) return;
   for (const wire::Signal signal : {wire::Signal::kPermissions, wire::Signal::kMessages}) {
-    const std::uint64_t value = execution_.service().signal(signal);
+    const std::uint64_t value = execution_.service().built_in().signal(signal);
     for (const SignalWaiters::Waiter& waiter : signal_waiters_.take_reached(signal, value)) {
       probe<"client is told of a signal">();
       step::ToClient answer{waiter.connection, {}, {}};
@@ -173,7 +173,7 @@ void ClientAnswers::answer_signals() {
 }
 
 void ClientAnswers::count_refusals() {
-  for (; counted_refusals_ < execution_.service().refusals(); ++counted_refusals_) {
+  for (; counted_refusals_ < execution_.service().built_in().refusals(); ++counted_refusals_) {
     box_.count(counters::kCommandsForbidden);
   }
 }

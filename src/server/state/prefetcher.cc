@@ -56,7 +56,7 @@ void Prefetcher::add_update(BytesView signed_update, Allowance& left) const {
 
 void Prefetcher::add_requests(BytesView payload, bool is_batch, Allowance& left,
                               const records::Asker& asker) const {
-  const ReadsAhead::Visit visit = [&](Records& records, std::uint64_t position) {
+  const BuiltInService::Visit visit = [&](Records& records, std::uint64_t position) {
     if (left.records == 0 || records.size() == 0) return;
     probe<"record of a request prefetched">();
     --left.records;

@@ -7,7 +7,7 @@
 #include <map>
 #include <memory>
 
-#include "service/reads_ahead.h"
+#include "service/built_in.h"
 #include "storage/records/forest.h"
 #include "wire/batch.h"
 
@@ -22,7 +22,7 @@ class Prefetcher {
   static constexpr std::size_t kCreditFactor = 4;
 
   // Both outlive this object. Without a service, it does nothing.
-  Prefetcher(ReadsAhead* service, const records::Forest& forest)
+  Prefetcher(BuiltInService* service, const records::Forest& forest)
       : service_(service), forest_(forest) {}
 
   // An update that may never be ordered spends a credit, which only executed batches earn. A faulty
@@ -49,7 +49,7 @@ class Prefetcher {
   void add_requests(BytesView payload, bool is_batch, Allowance& left,
                     const records::Asker& asker = {}) const;
 
-  ReadsAhead* const service_;
+  BuiltInService* const service_;
   const records::Forest& forest_;
   Allowance credit_;
   // The updates that were read ahead and have not run yet, each with the number of its records.

@@ -2,9 +2,6 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "service/batch_budget.h"
-#include "service/changes_accountability.h"
-#include "steward/read_only.h"
 #include "wire/limits.h"
 #include "wire/pack.h"
 
@@ -30,23 +27,20 @@ ServiceRunner::ServiceRunner(StateMachine& service, const PageSet& pages,
                              const crypto::KeyDirectory* keys, ExecutionProgress& progress,
                              OrderTrace& admin_log)
     : service_(service),
-      timed_(dynamic_cast<Timed*>(&service)),
-      signals_(dynamic_cast<Signals*>(&service)),
-      guarded_(dynamic_cast<Guarded*>(&service)),
-      prefetcher_(dynamic_cast<ReadsAhead*>(&service), *pages.forest()),
+      built_in_(built_in_of(service)),
+      for_readers_(dynamic_cast<ReadOnlyClients*>(&service)),
+      prefetcher_(built_in_.is_store() ? &built_in_ : nullptr, *pages.forest()),
       pages_(pages),
       keys_(keys),
       progress_(progress),
       admin_log_(admin_log) {
-  if (guarded_ == nullptr || keys == nullptr) return;
+  if (keys == nullptr) return;
   ClientNames names;
   for (std::size_t i = 0; i < keys->clients.size(); ++i) {
     names.emplace(keys->clients[i], keys->client_name(i));
   }
-  guarded_->name_clients(std::move(names));
+  built_in_.name_clients(names);
 }
-
-void ServiceRunner::begin_batch() { begin_batch_of(service_); }
 
 Bytes ServiceRunner::execute(const wire::Update& update, BytesView signed_part, bool is_operator) {
   if (!update.packed() || !progress_.rules().has(Feature::kPacks)) {
@@ -77,11 +71,11 @@ Bytes ServiceRunner::serve(const Author& author, BytesView payload) {
 Bytes ServiceRunner::serve_reader(const Author& author, BytesView payload) {
   probe<"update of a read-only client executed">();
   STEWARD_CHECK(serves_readers());
-  return dynamic_cast<ReadOnlyClients&>(service_).apply_read_only(author, payload);
+  return for_readers_->apply_read_only(author, payload);
 }
 
 void ServiceRunner::finish_batch() {
-  if (deadlines() != nullptr) timed_->remove_expired();
+  if (built_in_.has_deadlines()) built_in_.remove_expired();
   if (unmoved_bytes() > 0) service_.move_to_records(kMovedEachBatch);
   pages_.forest()->compact();
 }
@@ -90,14 +84,6 @@ Bytes ServiceRunner::read(BytesView client, BytesView payload, bool is_batch) co
   const auto reading_ahead = prefetcher_.before_query(payload, is_batch);
   const auto read_one = [&](BytesView request) { return service_.query_from(client, request); };
   return is_batch ? run_client_batch(payload, service_, read_one) : read_one(payload);
-}
-
-bool ServiceRunner::serves_readers() const {
-  return dynamic_cast<const ReadOnlyClients*>(&service_) != nullptr;
-}
-
-bool ServiceRunner::changes_accountability() const {
-  return dynamic_cast<const ChangesAccountability*>(&service_) != nullptr;
 }
 
 std::uint64_t ServiceRunner::unmoved_bytes() const {
@@ -121,10 +107,8 @@ void ServiceRunner::add_status(wire::StatusReply& reply) const {
   out.set_clients_out_of_names(provenance->clients_out_of_names);
   out.set_clients_out_of_history(provenance->clients_out_of_history);
   out.set_updates_before_history(provenance->updates_before_history);
-  if (const auto* changing = dynamic_cast<const ChangesAccountability*>(&service_)) {
-    out.set_start_epoch(changing->graph_start().epoch);
-    out.set_start(changing->graph_start().update);
-  }
+  out.set_start_epoch(built_in_.graph_start().epoch);
+  out.set_start(built_in_.graph_start().update);
 }
 
 }  // namespace steward::state

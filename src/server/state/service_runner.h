@@ -11,9 +11,8 @@
 #include "server/state/order_trace.h"
 #include "server/state/page_set.h"
 #include "server/state/prefetcher.h"
-#include "service/guarded.h"
-#include "service/signals.h"
-#include "service/timed.h"
+#include "service/built_in.h"
+#include "steward/read_only.h"
 #include "steward/state_machine.h"
 #include "wire/client.pb.h"
 
@@ -25,12 +24,10 @@ class ServiceRunner {
   ServiceRunner(StateMachine& service, const PageSet& pages, const crypto::KeyDirectory* keys,
                 ExecutionProgress& progress, OrderTrace& admin_log);
 
-  void begin_batch();
+  void begin_batch() { built_in_.begin_batch(); }
   // It returns the result of the update, and counts each of its requests as one update.
   Bytes execute(const wire::Update& update, BytesView signed_part, bool is_operator);
-  void advance_time(UnixMs now) {
-    if (timed_ != nullptr) timed_->advance_time(now);
-  }
+  void advance_time(UnixMs now) { built_in_.advance_time(now); }
   void finish_batch();
 
   // `client` is the reader's public key. `is_batch` says that the payload is a client-side batch.
@@ -39,21 +36,12 @@ class ServiceRunner {
   Prefetcher& prefetcher() { return prefetcher_; }
 
   // It says whether the service can have read-only clients.
-  bool serves_readers() const;
-  // It says whether the service can start and stop the Accountability Graph.
-  bool changes_accountability() const;
+  bool serves_readers() const { return for_readers_ != nullptr; }
+  const BuiltInService& built_in() const { return built_in_; }
   // It returns null unless the service has deadlines now.
-  const Timed* deadlines() const {
-    return timed_ != nullptr && timed_->has_deadlines() ? timed_ : nullptr;
+  const BuiltInService* deadlines() const {
+    return built_in_.has_deadlines() ? &built_in_ : nullptr;
   }
-  // These three are as in Signals and Guarded, for any service.
-  std::uint64_t signal(wire::Signal which) const {
-    return signals_ == nullptr ? 0 : signals_->signal(which);
-  }
-  bool may_read_everything(BytesView client) const {
-    return guarded_ == nullptr || guarded_->may_read_everything(client);
-  }
-  std::uint64_t refusals() const { return guarded_ == nullptr ? 0 : guarded_->refusals(); }
   std::uint64_t records() const { return service_.size(); }
   // It returns how many bytes the service has yet to move from pages to records.
   std::uint64_t unmoved_bytes() const;
@@ -64,9 +52,8 @@ class ServiceRunner {
   Bytes serve_reader(const Author& author, BytesView payload);
 
   StateMachine& service_;
-  Timed* const timed_;  // This is the service, if it can have deadlines.
-  const Signals* const signals_;
-  Guarded* const guarded_;
+  BuiltInService& built_in_;
+  ReadOnlyClients* const for_readers_;
   Prefetcher prefetcher_;
   const PageSet& pages_;
   const crypto::KeyDirectory* const keys_;

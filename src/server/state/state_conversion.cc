@@ -4,14 +4,11 @@
 
 #include "server/state/backlog_records.h"
 #include "server/state/page_keys.h"
-#include "service/changes_accountability.h"
 
 namespace steward::state {
 
-bool convert_initial_state(const StateMachine& service, PageSet& pages) {
-  const auto* changing = dynamic_cast<const ChangesAccountability*>(&service);
-  if (changing == nullptr) return false;
-  auto converted = changing->convert([&pages](PageKey first, PageKey end) {
+bool convert_initial_state(const BuiltInService& service, PageSet& pages) {
+  auto converted = service.convert([&pages](PageKey first, PageKey end) {
     return pages.range(kServicePages + first, kServicePages + end);
   });
   if (!converted) return false;

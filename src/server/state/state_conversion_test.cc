@@ -163,7 +163,7 @@ TEST_F(ConversionTest, EachCollectionOfTheStoreKeepsItsMeaning) {
   ASSERT_EQ(digests.size(), audit::kRecordsOfStore);
   begin_epoch(true);
   const std::vector<Records*> all = now_.service->records_of_state();
-  EXPECT_EQ(audit::records_of_base(audit::kRecordsOfMembers) + 1, all.size());
+  EXPECT_EQ(audit::records_of_base(kv::kRecordsOfMembers) + 1, all.size());
   for (std::size_t own = 0; own < digests.size(); ++own) {
     EXPECT_EQ(all.at(audit::records_of_live(own))->digest(), digests[own]);
     EXPECT_EQ(all.at(audit::records_of_base(own))->digest() == digests[own],

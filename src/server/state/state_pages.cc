@@ -2,7 +2,7 @@
 
 #include "common/check.h"
 #include "server/state/state_conversion.h"
-#include "service/changes_accountability.h"
+#include "service/built_in.h"
 #include "storage/records/tree.h"
 
 namespace steward::state {
@@ -61,7 +61,7 @@ bool StatePages::load(const Pages* before) {
   // The service is still in its first state, whose pages it may not be able to load. The start of
   // a graph changes that state without an update.
   const bool may_be_converted = progress_.rules().has(Feature::kChangeableAccountability) &&
-                                dynamic_cast<ChangesAccountability*>(&service_) != nullptr;
+                                built_in_of(service_).changes_accountability();
   if (!may_be_converted && restore_.has_spared_service(updates_of_clients(progress_, clock_))) {
     return true;
   }
@@ -145,7 +145,7 @@ void StatePages::install(Sequence sequence) {
   Pages after(before.begin(), before.lower_bound(group_of(kExecutionPage)));
   after.merge(sequence == 0 ? Pages(initial_.value()) : std::exchange(held_, std::nullopt)->second);
   pages_.replace(std::move(after));
-  const bool is_converted = sequence == 0 && convert_initial_state(service_, pages_);
+  const bool is_converted = sequence == 0 && convert_initial_state(built_in_of(service_), pages_);
   if (backlog_.bytes() > 0) backlog_.flush(pages_);
   // The other sites have certified the snapshot, so a failure to load it is this server's own bug.
   const bool loaded = load(is_converted ? nullptr : &before);

@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "common/check.h"
 #include "service/kv/glob.h"
 #include "service/kv/words.h"
 #include "wire/limits.h"
@@ -124,7 +125,7 @@ Status RuleTable::follow(const RulesOrder& order) {
   }
   *this = std::move(next);
   ++version_;
-  has_changed_ = true;
+  mark_all_changed();
   return {};
 }
 
@@ -223,19 +224,22 @@ Result<RulesOf> RuleTable::settle_restore(const RuleTable& snapshot,
       "`--acl cluster`, which need Steward 0.5 or later");
 }
 
-void RuleTable::continue_after_restore(const RuleTable& before, RulesOf kept) {
+void RuleTable::continue_after_restore(BytesView lasting, RulesOf kept) {
+  RuleTable before;
+  const bool is_loaded = before.load_page(lasting);
+  STEWARD_CHECK(is_loaded);
   if (kept == RulesOf::kCluster || (kept == RulesOf::kClusterIfAny && !before.empty())) {
     *this = before;
   }
   version_ = before.version_ + (empty() && before.empty() ? 0 : 1);
-  has_changed_ = true;
+  mark_all_changed();
 }
 
 std::optional<Bytes> RuleTable::page() const {
   return version_ == 0 ? std::nullopt : std::optional(whole().SerializeAsString());
 }
 
-bool RuleTable::load(std::optional<BytesView> page) {
+bool RuleTable::load_page(std::optional<BytesView> page) {
   RuleSet rules;
   if (page && (page->size() > 2 * kMaxBytes || !rules.ParseFromString(Bytes(*page)))) return false;
   *this = RuleTable(rules);

@@ -8,14 +8,13 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "service/access/permit.h"
-#include "service/restorable.h"
+#include "service/kv/store_part.h"
 
 namespace steward::kv {
 
-class RuleTable {
+class RuleTable : public OnePagePart<RuleTable, kAccessPage> {
  public:
   using ByName = std::map<Bytes, AccessRule, std::less<>>;
 
@@ -44,14 +43,13 @@ class RuleTable {
   // This table is the cluster's. Returns whose rules a restore of `snapshot` leaves in force, or
   // fails if the operator has to choose. It is part of Feature::kChosenRestoreRules.
   Result<RulesOf> settle_restore(const RuleTable& snapshot, const RulesChoice& choice) const;
-  // This table is a snapshot's, and the cluster had `before`. The version does not go back.
-  void continue_after_restore(const RuleTable& before, RulesOf kept);
+  // The version does not go back in a restore, whichever rules are kept.
+  Bytes lasting_state() const { return page().value_or(""); }
+  void continue_after_restore(BytesView lasting, RulesOf kept);
 
-  // The page is absent until the first change. load() returns false if it is malformed.
+  // The page is absent until the first change.
   std::optional<Bytes> page() const;
-  bool load(std::optional<BytesView> page);
-  void mark_changed() { has_changed_ = true; }
-  bool take_change() { return std::exchange(has_changed_, false); }
+  bool load_page(std::optional<BytesView> page);
 
  private:
   Status apply(const RuleEdit& edit);
@@ -60,7 +58,6 @@ class RuleTable {
   ByName clients_;
   ByName users_;
   std::uint64_t version_ = 0;
-  bool has_changed_ = false;
 };
 
 bool are_equal(const AccessRule& a, const AccessRule& b);

@@ -38,7 +38,7 @@
 #include "service/audit/audit.pb.h"
 #include "service/audit/paged_log.h"
 #include "service/audit/paged_text.h"
-#include "service/changes_accountability.h"
+#include "service/built_in.h"
 #include "steward/state_machine.h"
 
 namespace steward::audit {

@@ -40,10 +40,6 @@ constexpr std::uint64_t kCopiesOfPayloads = 2;
 constexpr std::uint64_t kStepsAnUpdate = 16;
 constexpr std::uint64_t kStepsAQuestion = 2'000;
 
-void merge(PageChanges changes, PageKey base, PageChanges& into) {
-  for (auto& [key, content] : changes) into.emplace(base + key, std::move(content));
-}
-
 // The pages of one part, with its own keys.
 template <class Pages>
 Pages part(const Pages& pages, PageKey begin, PageKey end) {
@@ -76,15 +72,13 @@ Bytes encode(const Response& response, Plain plain = Plain::kNo) {
 
 }  // namespace
 
-AuditedService::AuditedService(std::unique_ptr<TraceableService> fresh, AuditOptions options)
+AuditedService::AuditedService(std::unique_ptr<kv::KvStore> fresh, AuditOptions options)
     : options_(std::move(options)),
       account_(std::make_unique<Account>(options_.memory_bytes / 2, rules_)),
       history_(std::make_unique<History>(
-          fresh->clone(),
+          std::make_unique<kv::KvStore>(*fresh),
           History::Limits{options_.history, options_.memory_bytes / 2 / kCopiesOfPayloads})) {
   live_.service = std::move(fresh);
-  store_ = LiveStore(*live_.service);
-  timed_ = dynamic_cast<Timed*>(live_.service.get());
 }
 
 void AuditedService::set_rules(std::uint32_t rules) {
@@ -94,21 +88,21 @@ void AuditedService::set_rules(std::uint32_t rules) {
   // Servers differ in how far they have made a view, and so in which of its writers have names,
   // and in which refused commands of an old history have counted as writes.
   if (begins(Feature::kWholeKeyNames) || begins(Feature::kCollections)) history_->give_up_views();
-  live_.service->set_rules(rules);
+  store().set_rules(rules);
   account_->set_rules(rules_);
 }
 
 // --- updates
 
 Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
-  return run(author, payload, &AuditedService::execute);
+  return run(author, payload, kv::Access::kReadWrite);
 }
 
 Bytes AuditedService::apply_read_only(const Author& author, BytesView payload) {
-  return run(author, payload, &AuditedService::execute_read_only);
+  return run(author, payload, kv::Access::kReadOnly);
 }
 
-Bytes AuditedService::run(const Author& author, BytesView payload, Execute on_service) {
+Bytes AuditedService::run(const Author& author, BytesView payload, kv::Access access) {
   const Plain plain = plain_form_of(payload, rules_);
   took_long_ = plain != Plain::kCanTrack;
   if (plain == Plain::kCanTrack) return needs_tracking();
@@ -122,8 +116,10 @@ Bytes AuditedService::run(const Author& author, BytesView payload, Execute on_se
     ask(author.client, request.question(), response);
   } else if (request.view() != VIEW_LIVE) {
     set_error(response, "TRYAGAIN", "the regenerated state is not ready everywhere");
+  } else if (access == kv::Access::kReadOnly) {
+    execute_read_only(author, request, response);
   } else {
-    (this->*on_service)(author, request, response);
+    execute(author, request, response);
   }
   account_->settle();
   history_->advance(*account_, kStepsAnUpdate);
@@ -132,27 +128,24 @@ Bytes AuditedService::run(const Author& author, BytesView payload, Execute on_se
 }
 
 void AuditedService::predict_reads(BytesView payload, const Visit& visit) {
-  auto* service = dynamic_cast<ReadsAhead*>(live_.service.get());
   Request request;
   Response ignored;
-  if (service != nullptr && parse(payload, request, ignored)) {
-    service->predict_reads(request.service(), visit);
-  }
+  if (parse(payload, request, ignored)) store().predict_reads(request.service(), visit);
 }
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
-  const auto permitted = store_.without_forbidden(author.client, request.service());
-  ExecutionTrace trace(live_, permitted ? *permitted : request.service(), *account_,
-                       LastWriters::kMostOfMembers);
+  const kv::ParsedRequest parsed(request.service());
+  ExecutionTrace trace(live_, store().permitted_footprint(store(), author.client, parsed),
+                       *account_, LastWriters::kMostOfMembers);
   const Touched& touched = trace.touched();
   const std::vector<Node> told_of = trace.writers_told_of();
-  response.set_service(live_.service->apply_from(author, request.service()));
-  took_long_ = live_.service->took_long();
-  const Messages messages = store_.last_messages();  // Their receivers depend on this update.
+  response.set_service(store().execute(author, parsed, kv::Access::kReadWrite));
+  took_long_ = store().took_long();
+  const Messages messages = store().last_messages();  // Their receivers depend on this update.
   // What was refused is nobody's last writer, and is not made up for when the history is executed.
   std::optional<AcceptedPart> accepted;
   if (rules_.has(Feature::kRefusedWritesIgnored) && (trace.may_write() || !messages.empty())) {
-    accepted = live_.service->accepted(request.service(), response.service());
+    accepted = store().accepted(parsed, response.service());
   }
   if (accepted) trace.keep_writes_of(accepted->payload);
   trace.finish();
@@ -169,7 +162,7 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
   const Node node = account_->add(author, request, read, touched.makes_or_deletes);
   history_->add({node, short_digest(result), payload, context(), read_any_update});
   live_.note(touched, node, *account_);
-  if (!messages.empty()) store_.set_source(messages, {node}, *account_);
+  if (!messages.empty()) set_source(messages, {node});
   *response.mutable_written() = account_->dependency(node);
   if (!touched.reads.empty() || touched.reads_all) *response.add_read() = response.written();
   history_->follow(*account_);
@@ -177,35 +170,33 @@ void AuditedService::execute(const Author& author, const Request& request, Respo
 }
 
 std::optional<Executed::Context> AuditedService::context() const {
-  const auto* service = dynamic_cast<const NamesRecords*>(live_.service.get());
-  if (service == nullptr || !rules_.has(Feature::kReplayContext)) return std::nullopt;
-  return Executed::Context{rules_, service->time()};
+  if (!rules_.has(Feature::kReplayContext)) return std::nullopt;
+  return Executed::Context{rules_, store().time()};
 }
 
-void AuditedService::advance_time(UnixMs now) {
-  if (timed_ != nullptr) timed_->advance_time(now);
+// The receivers of these messages depend on `updates`.
+void AuditedService::set_source(Messages messages, const std::vector<Node>& updates) {
+  Response source;
+  name_reads(updates, *account_, source);
+  source.set_adoptions(account_->adoptions());
+  store().set_source(messages, source.SerializeAsString());
 }
 
 void AuditedService::remove_expired() {
-  const std::size_t earned = dynamic_cast<const NamesRecords&>(*live_.service).earned_removals();
+  const std::size_t earned = store().earned_removals();
   for (const Expired& one : live_.remove_expired(kRemovedEachBatch + earned, *account_)) {
     if (one.messages.empty()) continue;
-    store_.set_source(one.messages, live_.writers_of({one.record}, *account_), *account_);
+    set_source(one.messages, live_.writers_of({one.record}, *account_));
   }
-}
-
-std::optional<UnixMs> AuditedService::next_expiry(UnixMs after) const {
-  return timed_ == nullptr ? std::nullopt : timed_->next_expiry(after);
 }
 
 // It does not enter the history, so no regeneration can turn it into a write.
 void AuditedService::execute_read_only(const Author& author, const Request& request,
                                        Response& response) {
-  auto* service = dynamic_cast<ReadOnlyClients*>(live_.service.get());
-  if (service == nullptr) return read(author.client, request, live_, response);
-  name_writers(touched_in(live_, author.client, request), live_, response);
-  response.set_service(service->apply_read_only(author, request.service()));
-  took_long_ = live_.service->took_long();
+  const kv::ParsedRequest parsed(request.service());
+  name_writers(store().permitted_footprint(store(), author.client, parsed), live_, response);
+  response.set_service(store().execute(author, parsed, kv::Access::kReadOnly));
+  took_long_ = store().took_long();
 }
 
 // What it reads of all records at once, and what its client has read and cannot name one by one.
@@ -249,17 +240,25 @@ void AuditedService::forget() {
 
 // --- orders
 
+// The graph tells of all keys, and an adoption can change any.
+bool AuditedService::forbids(BytesView client, bool adopts, Response& response) const {
+  const kv::Permit permit = store().permit_of_key(client);
+  if (permit.may_read_everything() && (!adopts || permit.may_write_everything())) return false;
+  set_error(response, "NOPERM",
+            std::string("the rule of this operator's key does not let it ") +
+                (adopts ? "read and write" : "read") + " all keys: see `steward acl list`");
+  return true;
+}
+
 std::optional<Bytes> AuditedService::take_order() {
-  return order_ ? std::exchange(order_, std::nullopt) : live_.service->take_order();
+  return order_ ? std::exchange(order_, std::nullopt) : store().take_order();
 }
 
 void AuditedService::follow(const Author& author, const Order& order, Response& response) {
   if (!is_operator(author.client)) {
     return set_error(response, "NOPERM", "only operators give orders about the graph");
   }
-  if (const auto why = store_.why_forbidden(author.client, order.has_adopt())) {
-    return set_error(response, "NOPERM", *why);
-  }
+  if (forbids(author.client, order.has_adopt(), response)) return;
   order_ = in_words(order, rules_);
   if (Status status = follow(order); !status) {
     *order_ += " (refused)";
@@ -308,13 +307,8 @@ Status AuditedService::adopt(const Adoption& adoption) {
   auto adopted = history_->adopt(adoption, *account_);
   if (!adopted) return adopted.error();
   adopted->state.service->set_rules(rules_.number());
-  adopted->state.service->set_memory_limit(memory().limit);
-  if (auto* service = dynamic_cast<NamesRecords*>(adopted->state.service.get())) {
-    service->continue_from(*live_.service);
-  }
+  adopted->state.service->continue_from(store());
   live_ = std::move(adopted->state);
-  store_ = LiveStore(*live_.service);
-  timed_ = dynamic_cast<Timed*>(live_.service.get());
   account_->note_adoption(
       adopted->amendments, [this](Node update) { return history_->is_left_out(update); },
       history_->keeps_forgotten_taint());
@@ -360,26 +354,20 @@ void AuditedService::ask(BytesView client, const Question& question, Response& r
   if (!is_operator(client)) {
     return set_error(response, "NOPERM", "only operators ask about the graph");
   }
-  if (const auto why = store_.why_forbidden(client, false)) {
-    return set_error(response, "NOPERM", *why);
-  }
+  if (forbids(client, false, response)) return;
   if (question.overview()) {
     *response.mutable_answer()->mutable_overview() = overview(*account_, history_->base());
   } else {
-    answer(question, *account_, history_->payloads(), *live_.service, response);
+    answer(question, *account_, history_->payloads(), response);
   }
-}
-
-Touched AuditedService::touched_in(const State& state, BytesView client,
-                                   const Request& request) const {
-  const auto permitted = store_.without_forbidden(client, request.service());
-  return touched_by(*state.service, permitted ? *permitted : request.service(), rules_);
 }
 
 void AuditedService::read(BytesView client, const Request& request, const State& state,
                           Response& response) const {
-  name_writers(touched_in(state, client, request), state, response);
-  response.set_service(store_.query(*state.service, client, request.service(), took_long_));
+  const kv::ParsedRequest parsed(request.service());
+  name_writers(store().permitted_footprint(*state.service, client, parsed), state, response);
+  response.set_service(store().query_keys_of(*state.service, client, parsed));
+  took_long_ = store().took_long();
 }
 
 void AuditedService::name_writers(const Touched& touched, const State& state,
@@ -416,30 +404,7 @@ std::optional<std::string> AuditedService::why_not_empty() const {
            "undo writes, see `steward graph --help`";
   }
   if (figures.marks > 0) return "its Accountability Graph has marks, which you can withdraw";
-  return restorable() == nullptr ? std::nullopt : restorable()->why_not_empty();
-}
-
-std::string AuditedService::settings() const {
-  return restorable() == nullptr ? "" : restorable()->settings();
-}
-
-Bytes AuditedService::access_rules() const {
-  return restorable() == nullptr ? Bytes() : restorable()->access_rules();
-}
-
-// The pages of the live service have the same keys in both forms of the state.
-Result<RulesOf> AuditedService::settle_rules(const std::map<PageKey, Bytes>& snapshot,
-                                             const RulesChoice& choice) const {
-  if (restorable() == nullptr) return RulesOf::kCluster;
-  return restorable()->settle_rules(snapshot, choice);
-}
-
-Bytes AuditedService::lasting_state() const {
-  return restorable() == nullptr ? Bytes() : restorable()->lasting_state();
-}
-
-void AuditedService::continue_after_restore(BytesView lasting, RulesOf kept) {
-  if (restorable() != nullptr) restorable()->continue_after_restore(lasting, kept);
+  return store().why_not_empty();
 }
 
 // --- as records
@@ -459,25 +424,27 @@ void AuditedService::use_records(const Records& empty) {
 
 void AuditedService::adopt_hash_key(BytesView key) {
   history_->give_up_views();
-  for (State* state : states()) adopt_hash_key_in(*state->service, key);
+  for (State* state : states()) state->service->adopt_hash_key(key);
   for (Reserve& reserve : history_->reserves()) {
-    adopt_hash_key_in(*reserve.fresh_state().service, key);
+    reserve.fresh_state().service->adopt_hash_key(key);
   }
 }
 
+// The store had one tree at first. Its later ones must not change the numbers of stored trees.
 std::vector<Records*> AuditedService::records_of_state() {
   std::vector<Records*> all;
   for (State* state : states()) {
-    std::ranges::copy(state->records_of_service().first, std::back_inserter(all));
+    all.push_back(state->service->records_of_state().front());
     std::ranges::copy(state->writers.records_of_state(), std::back_inserter(all));
   }
   for (PagedLog* log : history_->logs()) all.push_back(&log->records());
   for (State* state : states()) {
-    std::ranges::copy(state->records_of_service().later, std::back_inserter(all));
+    const std::vector<Records*> own = state->service->records_of_state();
+    all.insert(all.end(), own.begin() + 1, own.end());
   }
   for (State* state : states()) {
-    Records* const members = state == &live_ ? nullptr : state->records_of_members();
-    if (members != nullptr && rules_.has(Feature::kCollections)) all.push_back(members);
+    if (state == &live_ || !rules_.has(Feature::kCollections)) continue;
+    all.push_back(state->records_of_members());
   }
   return all;
 }
@@ -502,25 +469,36 @@ std::optional<Converted> AuditedService::convert(const ReadPages& read) const {
   return with_graph(read, options_.epoch);
 }
 
+// Visits all that has pages, with the range of their keys, until a visit returns false.
+template <class VisitPart>
+bool AuditedService::all_parts(VisitPart visit) {
+  State& base = history_->base_state();
+  for (Reserve& reserve : history_->reserves()) {
+    const ReserveKeys& at = kReserves[reserve.of()];
+    if (!visit(reserve.payloads(), at.payloads, at.payloads + kHalf) ||
+        !visit(reserve.state().writers, at.writers, at.service) ||
+        !visit(*reserve.state().service, at.service, at.service + kHalf)) {
+      return false;
+    }
+  }
+  return visit(store(), 0, kWriters) && visit(live_.writers, kWriters, kWriters + kHalf) &&
+         visit(*base.service, kBase, kBaseWriters) &&
+         visit(base.writers, kBaseWriters, kBaseWriters + kQuarter) &&
+         visit(account_->entries(), kEntries, kPayloads) &&
+         visit(history_->payloads(), kPayloads, kInheritance) &&
+         visit(account_->inheritance(), kInheritance, kInheritance + kHalf) &&
+         visit(history_->exceptions(), kExceptions, kExceptions + kQuarter);
+}
+
 PageChanges AuditedService::collect() {
   Head head;
   account_->save(head);
   history_->save(head);
   PageChanges changes;
-  merge(live_.service->collect(), 0, changes);
-  merge(live_.writers.collect(), kWriters, changes);
-  merge(history_->base_state().service->collect(), kBase, changes);
-  merge(history_->base_state().writers.collect(), kBaseWriters, changes);
-  merge(account_->entries().collect(), kEntries, changes);
-  merge(history_->payloads().collect(), kPayloads, changes);
-  merge(account_->inheritance().collect(), kInheritance, changes);
-  merge(history_->exceptions().collect(), kExceptions, changes);
-  for (Reserve& reserve : history_->reserves()) {
-    const ReserveKeys& at = kReserves[reserve.of()];
-    merge(reserve.payloads().collect(), at.payloads, changes);
-    merge(reserve.state().writers.collect(), at.writers, changes);
-    merge(reserve.state().service->collect(), at.service, changes);
-  }
+  all_parts([&changes](auto& one, PageKey begin, PageKey /*end*/) {
+    for (auto& [key, content] : one.collect()) changes.emplace(begin + key, std::move(content));
+    return true;
+  });
   account_->entries().release_full();
   Bytes encoded = head.SerializeAsString();
   if (encoded != head_) changes[kHead] = head_ = std::move(encoded);
@@ -529,48 +507,18 @@ PageChanges AuditedService::collect() {
 
 bool AuditedService::load(const std::map<PageKey, Bytes>& pages) {
   account_ = std::make_unique<Account>(options_.memory_bytes / 2, rules_);
-  State& base = history_->base_state();
-  for (Reserve& reserve : history_->reserves()) {
-    const ReserveKeys& at = kReserves[reserve.of()];
-    if (!reserve.payloads().load(part(pages, at.payloads, at.payloads + kHalf)) ||
-        !reserve.state().writers.load(part(pages, at.writers, at.service)) ||
-        !reserve.state().service->load(part(pages, at.service, at.service + kHalf))) {
-      return false;
-    }
-  }
-  const bool loaded =
-      live_.service->load(part(pages, 0, kWriters)) &&
-      live_.writers.load(part(pages, kWriters, kWriters + kHalf)) &&
-      base.service->load(part(pages, kBase, kBaseWriters)) &&
-      base.writers.load(part(pages, kBaseWriters, kBaseWriters + kQuarter)) &&
-      account_->entries().load(part(pages, kEntries, kPayloads)) &&
-      history_->payloads().load(part(pages, kPayloads, kInheritance)) &&
-      account_->inheritance().load(part(pages, kInheritance, kInheritance + kHalf)) &&
-      history_->exceptions().load(part(pages, kExceptions, kExceptions + kQuarter));
+  const bool loaded = all_parts([&pages](auto& one, PageKey begin, PageKey end) {
+    return one.load(part(pages, begin, end));
+  });
   return loaded && !pages.empty() && pages.rbegin()->first == kHead &&
          load_head(pages.rbegin()->second);
 }
 
 // What differs comes group by group, ascending; the head has changed if anything has.
 bool AuditedService::load_changes(const PageChanges& pages) {
-  State& base = history_->base_state();
-  for (Reserve& reserve : history_->reserves()) {
-    const ReserveKeys& at = kReserves[reserve.of()];
-    if (!reserve.payloads().load_changes(part(pages, at.payloads, at.payloads + kHalf)) ||
-        !reserve.state().writers.load_changes(part(pages, at.writers, at.service)) ||
-        !reserve.state().service->load_changes(part(pages, at.service, at.service + kHalf))) {
-      return false;
-    }
-  }
-  const bool loaded =
-      live_.service->load_changes(part(pages, 0, kWriters)) &&
-      live_.writers.load_changes(part(pages, kWriters, kWriters + kHalf)) &&
-      base.service->load_changes(part(pages, kBase, kBaseWriters)) &&
-      base.writers.load_changes(part(pages, kBaseWriters, kBaseWriters + kQuarter)) &&
-      account_->entries().load_changes(part(pages, kEntries, kPayloads)) &&
-      history_->payloads().load_changes(part(pages, kPayloads, kInheritance)) &&
-      account_->inheritance().load_changes(part(pages, kInheritance, kInheritance + kHalf)) &&
-      history_->exceptions().load_changes(part(pages, kExceptions, kExceptions + kQuarter));
+  const bool loaded = all_parts([&pages](auto& one, PageKey begin, PageKey end) {
+    return one.load_changes(part(pages, begin, end));
+  });
   if (!loaded || pages.empty() || pages.rbegin()->first < kHead) return loaded;
   const auto& [key, head] = *pages.rbegin();
   return key == kHead && head && load_head(*head);

@@ -1,4 +1,4 @@
-// A service whose updates are accounted for: it executes Requests (audit.proto) on the service
+// A service whose updates are accounted for: it executes Requests (audit.proto) on the store
 // inside, keeps the Accountability Graph of those that write, follows operators' orders and answers
 // their questions about it. It is the replicated state machine of a cluster with accountability;
 // graph, marks and history are pages of its state, so that they are certified, stored and
@@ -15,15 +15,7 @@
 #include <set>
 
 #include "service/audit/history.h"
-#include "service/audit/live_store.h"
-#include "service/batch_budget.h"
-#include "service/changes_accountability.h"
-#include "service/guarded.h"
-#include "service/hash_keyed.h"
-#include "service/reads_ahead.h"
-#include "service/restorable.h"
-#include "service/signals.h"
-#include "service/timed.h"
+#include "service/built_in.h"
 #include "steward/read_only.h"
 
 namespace steward::audit {
@@ -35,23 +27,15 @@ struct AuditOptions {
   std::uint32_t epoch = 0;                  // in which the service runs
 };
 
-class AuditedService final : public StateMachine,
-                             public BatchBudget,
-                             public ChangesAccountability,
-                             public Guarded,
-                             public HashKeyed,
-                             public ReadOnlyClients,
-                             public ReadsAhead,
-                             public Restorable,
-                             public Signals,
-                             public Timed {
+class AuditedService final : public StateMachine, public ReadOnlyClients, public BuiltInService {
  public:
   // `fresh` is in its first state.
-  AuditedService(std::unique_ptr<TraceableService> fresh, AuditOptions options);
+  AuditedService(std::unique_ptr<kv::KvStore> fresh, AuditOptions options);
 
+  bool is_store() const override { return true; }
   Bytes apply(BytesView payload) override { return apply_from({}, payload); }
   void set_rules(std::uint32_t rules) override;
-  void begin_batch() override { begin_batch_of(*live_.service); }
+  void begin_batch() override { store().begin_batch(); }
   void adopt_hash_key(BytesView key) override;
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes apply_read_only(const Author& author, BytesView payload) override;
@@ -61,8 +45,8 @@ class AuditedService final : public StateMachine,
   PageChanges collect() override;
   bool load(const std::map<PageKey, Bytes>& pages) override;
   bool load_changes(const PageChanges& pages) override;
-  MemoryFigures memory() const override { return live_.service->memory(); }
-  std::uint64_t size() const override { return live_.service->size(); }
+  MemoryFigures memory() const override { return store().memory(); }
+  std::uint64_t size() const override { return store().size(); }
   std::optional<AccountFigures> account() const override;
   std::optional<Bytes> take_order() override;
   bool took_long() const override { return took_long_; }
@@ -71,27 +55,35 @@ class AuditedService final : public StateMachine,
   std::uint64_t unmoved_bytes() const override;
   void move_to_records(std::uint64_t bytes) override;
 
-  void advance_time(UnixMs now) override;
+  void advance_time(UnixMs now) override { store().advance_time(now); }
   void remove_expired() override;
-  bool has_deadlines() const override { return timed_ != nullptr && timed_->has_deadlines(); }
-  bool has_garbage() const override { return timed_ != nullptr && timed_->has_garbage(); }
-  std::optional<UnixMs> next_expiry(UnixMs after) const override;
-
-  std::uint64_t signal(wire::Signal which) const override { return store_.signal(which); }
-  void name_clients(ClientNames names) override { store_.name_clients(std::move(names)); }
-  bool may_read_everything(BytesView client) const override {
-    return !store_.why_forbidden(client, false);
+  bool has_deadlines() const override { return store().has_deadlines(); }
+  bool has_garbage() const override { return store().has_garbage(); }
+  std::optional<UnixMs> next_expiry(UnixMs after) const override {
+    return store().next_expiry(after);
   }
-  std::uint64_t refusals() const override { return store_.refusals(); }
+
+  std::uint64_t signal(wire::Signal which) const override { return store().signal(which); }
+  void name_clients(const ClientNames& names) override { store().name_clients(names); }
+  bool may_read_everything(BytesView client) const override {
+    return store().may_read_everything(client);
+  }
+  std::uint64_t refusals() const override { return store().refusals(); }
 
   std::optional<std::string> why_not_empty() const override;
-  std::string settings() const override;
-  Bytes access_rules() const override;
+  std::string settings() const override { return store().settings(); }
+  Bytes access_rules() const override { return store().access_rules(); }
+  // The pages of the live store have the same keys in both forms of the state.
   Result<RulesOf> settle_rules(const std::map<PageKey, Bytes>& snapshot,
-                               const RulesChoice& choice) const override;
-  Bytes lasting_state() const override;
-  void continue_after_restore(BytesView lasting, RulesOf kept) override;
+                               const RulesChoice& choice) const override {
+    return store().settle_rules(snapshot, choice);
+  }
+  Bytes lasting_state() const override { return store().lasting_state(); }
+  void continue_after_restore(BytesView lasting, RulesOf kept) override {
+    store().continue_after_restore(lasting, kept);
+  }
 
+  bool changes_accountability() const override { return true; }
   std::optional<Converted> convert(const ReadPages& read) const override;
   GraphStart graph_start() const override { return account_->start(); }
 
@@ -100,31 +92,31 @@ class AuditedService final : public StateMachine,
 
  private:
   bool is_operator(BytesView client) const { return options_.operators.contains(Bytes(client)); }
-  Restorable* restorable() const { return dynamic_cast<Restorable*>(live_.service.get()); }
-  using Execute = void (AuditedService::*)(const Author&, const Request&, Response&);
-  Bytes run(const Author& author, BytesView payload, Execute on_service);
+  kv::KvStore& store() const { return *live_.service; }
+  bool forbids(BytesView client, bool adopts, Response& response) const;
+  Bytes run(const Author& author, BytesView payload, kv::Access access);
   void execute(const Author& author, const Request& request, Response& response);
   void execute_read_only(const Author& author, const Request& request, Response& response);
   void add_unnamed_reads(const Request& request, const Touched& touched, std::vector<Node>& read);
   std::optional<Executed::Context> context() const;
+  void set_source(Messages messages, const std::vector<Node>& updates);
   void forget();
   void follow(const Author& author, const Order& order, Response& response);
   Status follow(const Order& order);
   Status adopt(const Adoption& adoption);
 
   void ask(BytesView client, const Question& question, Response& response) const;
-  Touched touched_in(const State& state, BytesView client, const Request& request) const;
   void read(BytesView client, const Request& request, const State& state, Response& response) const;
   void name_writers(const Touched& touched, const State& state, Response& response) const;
   void read_regenerated(BytesView client, const Request& request, Response& response) const;
   std::array<State*, 4> states();  // the live one last
+  template <class VisitPart>
+  bool all_parts(VisitPart visit);
   bool load_head(const Bytes& encoded);
 
   const AuditOptions options_;
   Rules rules_ = Rules::oldest();  // until set_rules, which servers call first
   State live_;
-  LiveStore store_;
-  Timed* timed_ = nullptr;  // the live service, if it can have deadlines
   std::unique_ptr<Account> account_;
   std::unique_ptr<History> history_;
   std::optional<Bytes> order_;

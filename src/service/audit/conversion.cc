@@ -30,8 +30,7 @@ Bytes head_of_new_graph(std::uint64_t start, std::uint32_t epoch) {
 
 }  // namespace
 
-std::optional<Converted> with_graph(const ChangesAccountability::ReadPages& read,
-                                    std::uint32_t epoch) {
+std::optional<Converted> with_graph(const BuiltInService::ReadPages& read, std::uint32_t epoch) {
   if (!read(kHead, kHead + 1).empty()) return std::nullopt;
   probe<"graph started in a running cluster">();
   Converted out{read(0, kWriters), {}};
@@ -50,7 +49,7 @@ std::optional<Converted> with_graph(const ChangesAccountability::ReadPages& read
 }
 
 // The values keep their tags. The page with the end tells a later graph which tags are not its own.
-std::optional<Converted> without_graph(const ChangesAccountability::ReadPages& read) {
+std::optional<Converted> without_graph(const BuiltInService::ReadPages& read) {
   const auto encoded = read(kHead, kHead + 1);
   if (encoded.empty()) return std::nullopt;
   probe<"graph stopped in a running cluster">();

@@ -6,15 +6,14 @@
 #include <cstdint>
 #include <optional>
 
-#include "service/changes_accountability.h"
+#include "service/built_in.h"
 
 namespace steward::audit {
 
-using Converted = ChangesAccountability::Converted;
+using Converted = BuiltInService::Converted;
 
-// These are as ChangesAccountability::convert. `epoch` is the one that begins.
-std::optional<Converted> with_graph(const ChangesAccountability::ReadPages& read,
-                                    std::uint32_t epoch);
-std::optional<Converted> without_graph(const ChangesAccountability::ReadPages& read);
+// These are as BuiltInService::convert. `epoch` is the one that begins.
+std::optional<Converted> with_graph(const BuiltInService::ReadPages& read, std::uint32_t epoch);
+std::optional<Converted> without_graph(const BuiltInService::ReadPages& read);
 
 }  // namespace steward::audit

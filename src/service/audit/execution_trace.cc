@@ -7,18 +7,20 @@
 
 namespace steward::audit {
 
-ExecutionTrace::ExecutionTrace(const State& state, BytesView payload, const Account& account,
+ExecutionTrace::ExecutionTrace(const State& state, Touched footprint, const Account& account,
                                std::size_t most_of_members)
     : state_(state),
       account_(account),
       most_of_members_(most_of_members),
-      touched_(touched_by(*state.service, payload, account.rules())) {
+      touched_(std::move(footprint)) {
   if (most_of_members == 0) return;
+  const kv::Keyspace& keys = state.service->keys();
   if (touched_.runs_scripts) {
-    before_ = dynamic_cast<const NamesRecords&>(*state.service).saved_tags();
+    before_ = [&keys, values = keys.save().values](const RecordId& record) {
+      return values.tag(keys.place_of(record.key)) & kv::Keyspace::kTagMask;
+    };
   } else {
-    read_ = state.writers.writers(touched_.reads, touched_.members, account, *state.service,
-                                  most_of_members);
+    read_ = state.writers.writers(touched_.reads, touched_.members, account, keys, most_of_members);
   }
 }
 
@@ -39,7 +41,7 @@ std::vector<Node> ExecutionTrace::writers_told_of() const {
 
 // An error, too, may tell of what was read.
 void ExecutionTrace::keep_writes_of(BytesView accepted) {
-  Touched done = touched_by(*state_.service, accepted, account_.rules());
+  Touched done = state_.service->footprint(kv::ParsedRequest(accepted), account_.rules());
   touched_.writes = std::move(done.writes);
   touched_.deletes = std::move(done.deletes);
   touched_.writes_all = done.writes_all;
@@ -48,11 +50,10 @@ void ExecutionTrace::keep_writes_of(BytesView accepted) {
 
 void ExecutionTrace::finish() {
   if (!touched_.may_delete_any) return;
-  const auto& service = dynamic_cast<const NamesRecords&>(*state_.service);
-  if (touched_.runs_scripts) add_scripts(service);
+  if (touched_.runs_scripts) add_scripts();
   std::set<RecordId> gone;
   for (const RecordId& record : touched_.writes) {
-    if (!service.exists(record)) gone.insert(record);
+    if (!state_.service->keys().length(record.key)) gone.insert(record);
   }
   touched_.deletes.assign(gone.begin(), gone.end());
   if (!touched_.members.empty()) use_whole(touched_.deletes);
@@ -68,8 +69,8 @@ void ExecutionTrace::use_whole(const std::vector<RecordId>& records) {
   state_.writers.add_member_writers(emptied, {}, account_, read_, most_of_members_);
 }
 
-void ExecutionTrace::add_scripts(const NamesRecords& service) {
-  Touched scripts = service.touched_by_scripts();
+void ExecutionTrace::add_scripts() {
+  Touched scripts = state_.service->touched_by_scripts();
   std::ranges::move(scripts.reads, std::back_inserter(touched_.reads));
   std::ranges::move(scripts.writes, std::back_inserter(touched_.writes));
   touched_.reads_all |= scripts.reads_all;

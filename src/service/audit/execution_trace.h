@@ -14,7 +14,7 @@ class ExecutionTrace {
   // Call it before the update is executed, which may delete a record and its last writer with it.
   // The references outlive it. `most_of_members` is as in LastWriters. If it is 0, read() stays
   // empty.
-  ExecutionTrace(const State& state, BytesView payload, const Account& account,
+  ExecutionTrace(const State& state, Touched footprint, const Account& account,
                  std::size_t most_of_members);
 
   // The writers of what it overwrites, of which only its reply tells. Call it before the update
@@ -32,7 +32,7 @@ class ExecutionTrace {
 
  private:
   void use_whole(const std::vector<RecordId>& records);
-  void add_scripts(const NamesRecords& service);
+  void add_scripts();
 
   const State& state_;
   const Account& account_;

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "service/audit/views.h"
+#include "service/kv/footprint.h"
 #include "wire/limits.h"
 
 namespace steward::audit {
@@ -30,10 +31,9 @@ void follow_with(Reserve& reserve, std::size_t bytes, const Account& account) {
   }
 }
 
-bool goes_in_pieces(BytesView payload, const TraceableService& service, Rules rules) {
+bool goes_in_pieces(BytesView payload, Rules rules) {
   if (!rules.has(Feature::kHistoryInRecords) || payload.size() <= kLargestInOnePiece) return false;
-  const auto* dividing = dynamic_cast<const NamesRecords*>(&service);
-  return dividing != nullptr && dividing->is_divisible(payload);
+  return kv::is_divisible(payload);
 }
 
 Error too_old(Node update, const std::string& to_be, Node base) {
@@ -44,11 +44,11 @@ Error too_old(Node update, const std::string& to_be, Node base) {
 
 }  // namespace
 
-History::History(std::unique_ptr<TraceableService> fresh, Limits limits)
+History::History(std::unique_ptr<kv::KvStore> fresh, Limits limits)
     : limits_(limits),
       base_{std::move(fresh), {}},
-      reserves_{Reserve(Reserve::kKey, base_.service->clone(), limits.bytes / kShares),
-                Reserve(Reserve::kUser, base_.service->clone(), limits.bytes / kShares)} {}
+      reserves_{Reserve(Reserve::kKey, base_.copy().service, limits.bytes / kShares),
+                Reserve(Reserve::kUser, base_.copy().service, limits.bytes / kShares)} {}
 
 Node History::oldest() const {
   Node first = base_node_;
@@ -149,7 +149,7 @@ std::size_t History::pass_one(const Account& account) {
       }
       reserve.take(*record, account);
     }
-    if (goes_in_pieces(one.payload, *base_.service, account.rules())) {
+    if (goes_in_pieces(one.payload, account.rules())) {
       unfinished_ = {place};
     } else {
       one.apply_to(base_, account);
@@ -168,8 +168,7 @@ std::size_t History::execute_piece(std::size_t bytes, const Account& account) {
   const BytesView rest = piece.payload.substr(unfinished_->done);
   const bool urgent = since_base_ > limits_.updates + limits_.updates / 4 ||
                       (account.is_full() && base_node_ < account.next_horizon());
-  piece.payload =
-      urgent ? rest : dynamic_cast<const NamesRecords&>(*base_.service).first_piece(rest, bytes);
+  piece.payload = urgent ? rest : kv::first_piece(rest, bytes);
   piece.apply_to(base_, account);
   unfinished_->done += piece.payload.size();
   if (piece.payload.size() == rest.size()) unfinished_.reset();

@@ -33,7 +33,7 @@ class History {
     std::uint64_t bytes = 0;
   };
 
-  History(std::unique_ptr<TraceableService> fresh, Limits limits);
+  History(std::unique_ptr<kv::KvStore> fresh, Limits limits);
 
   void add(const Executed& update);
   void follow(const Account& account);      // after each update

@@ -31,8 +31,7 @@ bool uses_tags(const Account& account) { return account.rules().has(Feature::kWr
 }  // namespace
 
 void LastWriters::note(const Touched& touched, Node update, const Account& account,
-                       TraceableService& service) {
-  NamesRecords* tags = uses_tags(account) ? dynamic_cast<NamesRecords*>(&service) : nullptr;
+                       kv::Keyspace& keys) {
   if (touched.writes_all) {
     buckets_.clear();
     if (uses_records()) std::ranges::for_each(records_of_state(), &Records::clear);
@@ -48,7 +47,7 @@ void LastWriters::note(const Touched& touched, Node update, const Account& accou
         use != nullptr && !use->writes_whole) {
       note_members(record, use->writes, update);
     } else {
-      note_one(record, update, account, tags);
+      note_one(record, update, account, keys);
     }
   }
   if (uses_records() && !touched.deletes.empty()) {
@@ -57,11 +56,11 @@ void LastWriters::note(const Touched& touched, Node update, const Account& accou
     const std::uint64_t from = mix(update + (in_pieces ? touched.deletes.front().hash : 0));
     settle_records(from, kSettledForEach * touched.deletes.size(), account);
   }
-  for (const RecordId& record : touched.deletes) note_one(record, update | kDeleted, account, tags);
+  for (const RecordId& record : touched.deletes) note_one(record, update | kDeleted, account, keys);
 }
 
 void LastWriters::note_one(const RecordId& record, std::uint64_t by, const Account& account,
-                           NamesRecords* tags) {
+                           kv::Keyspace& keys) {
   if (!record.name.empty()) {
     forget_members(record, account);
     erase_unnamed(record.hash);
@@ -69,7 +68,7 @@ void LastWriters::note_one(const RecordId& record, std::uint64_t by, const Accou
     return buckets_.put({record.hash, by}, account);
   }
   const std::uint64_t tag = (by & kDeleted) != 0 ? 0 : by + 1;
-  if (tags == nullptr || !tags->set_tag(record, tag) || tag == 0) {
+  if (!uses_tags(account) || !keys.set_tag(record.key, tag) || tag == 0) {
     return put_record({record.hash, by}, record.name);
   }
   present_->erase(key_of_record(record.hash, record.name));
@@ -156,12 +155,11 @@ std::optional<Node> LastWriters::writer(const RecordId& record, const Account& a
 
 std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
                                        const MemberUses& members, const Account& account,
-                                       const TraceableService& service, std::size_t most) const {
+                                       const kv::Keyspace& keys, std::size_t most) const {
   if (records.empty()) return {};
-  const auto* tags = uses_tags(account) ? dynamic_cast<const NamesRecords*>(&service) : nullptr;
   return writers(
       records, members, account,
-      [tags](const RecordId& record) { return tags == nullptr ? 0 : tags->tag_of(record); }, most);
+      [&](const RecordId& record) { return uses_tags(account) ? keys.tag(record.key) : 0; }, most);
 }
 
 std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,

@@ -13,6 +13,7 @@
 
 #include "service/audit/legacy/writer_buckets.h"
 #include "service/audit/touched.h"
+#include "service/kv/keyspace.h"
 #include "steward/state_machine.h"
 
 namespace steward::audit {
@@ -33,11 +34,11 @@ class LastWriters {
     return tag != 0 && !account.is_of_earlier_graph(writer_with(tag));
   }
 
-  void note(const Touched& touched, Node update, const Account& account, TraceableService& service);
+  void note(const Touched& touched, Node update, const Account& account, kv::Keyspace& keys);
   // Of all these records, each once, ascending. What nobody is known to have written counts as
   // written by the account's past, if there is one.
   std::vector<Node> writers(const std::vector<RecordId>& records, const MemberUses& members,
-                            const Account& account, const TraceableService& service,
+                            const Account& account, const kv::Keyspace& keys,
                             std::size_t most = kMostOfMembers) const;
   std::vector<Node> writers(const std::vector<RecordId>& records, const MemberUses& members,
                             const Account& account, const Tags& tags, std::size_t most) const;
@@ -67,7 +68,7 @@ class LastWriters {
   std::optional<Node> writer(const RecordId& record, const Account& account,
                              const Tags& tags) const;
   void note_one(const RecordId& record, std::uint64_t by, const Account& account,
-                NamesRecords* tags);
+                kv::Keyspace& keys);
   bool may_have_members(const Account& account) const;
   void note_members(const RecordId& record, const std::set<Bytes>& members, Node update);
   void erase_unnamed(std::uint64_t record);

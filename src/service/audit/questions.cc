@@ -4,6 +4,7 @@
 
 #include "accountability/explanation.h"
 #include "service/audit/regeneration.h"
+#include "service/kv/footprint.h"
 
 namespace steward::audit {
 namespace {
@@ -17,8 +18,8 @@ constexpr std::size_t kMostExportedDependencies = 200'000;
 // Words for updates that are asked about in their order.
 class Titles {
  public:
-  Titles(const PagedLog& payloads, const TraceableService& service)
-      : payloads_(payloads), service_(service), place_(payloads.begin()) {}
+  Titles(const PagedLog& payloads, Rules rules)
+      : payloads_(payloads), rules_(rules), place_(payloads.begin()) {}
 
   Bytes of(Node update) {
     seek(update);
@@ -29,7 +30,7 @@ class Titles {
       const Executed one = *Executed::decode(*record);
       if (one.update > update) return {};
       place_ = next;
-      if (one.update == update) return service_.describe(one.payload);
+      if (one.update == update) return kv::title_of(one.payload, rules_);
     }
   }
 
@@ -48,16 +49,15 @@ class Titles {
   }
 
   const PagedLog& payloads_;
-  const TraceableService& service_;
+  const Rules rules_;
   PagedLog::Place place_;
 };
 
 // Puts updates into an answer, in their order.
 class Listing {
  public:
-  Listing(const Account& account, const PagedLog& payloads, const TraceableService& service,
-          Answer& out)
-      : account_(account), titles_(payloads, service), out_(out) {}
+  Listing(const Account& account, const PagedLog& payloads, Answer& out)
+      : account_(account), titles_(payloads, account.rules()), out_(out) {}
 
   UpdateInfo& add(Node node) {
     const accountability::NodeView view = account_.graph().at(node);
@@ -161,11 +161,11 @@ Overview overview(const Account& account, Node base) {
 }
 
 void answer(const Question& question, const Account& account, const PagedLog& payloads,
-            const TraceableService& service, Response& response) {
+            Response& response) {
   Answer& out = *response.mutable_answer();
   // An export has many answers, and the graph may be stopped and started between two of them.
   if (account.start().epoch > 0) tell_start(account, *out.mutable_overview());
-  Listing listing(account, payloads, service, out);
+  Listing listing(account, payloads, out);
   switch (question.question_case()) {
     case Question::kAffectedFrom:
       return list_affected(question.affected_from(), account, listing, out);

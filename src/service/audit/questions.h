@@ -12,6 +12,6 @@ Overview overview(const Account& account, Node base);
 
 // At most some megabytes; `next` in the answer says where to go on.
 void answer(const Question& question, const Account& account, const PagedLog& payloads,
-            const TraceableService& service, Response& response);
+            Response& response);
 
 }  // namespace steward::audit

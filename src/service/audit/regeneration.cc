@@ -4,7 +4,7 @@
 
 #include "common/check.h"
 #include "service/audit/execution_trace.h"
-#include "service/timed.h"
+#include "service/built_in.h"
 
 namespace steward::audit {
 namespace {
@@ -24,7 +24,7 @@ constexpr std::size_t kMostAmendedOfMembers = 1 << 18;
 }  // namespace
 
 std::vector<Expired> State::remove_expired(std::size_t most, const Account& account) {
-  std::vector<Expired> removed = dynamic_cast<NamesRecords&>(*service).take_expired(most);
+  std::vector<Expired> removed = service->take_expired(most);
   for (const Expired& one : removed) {
     writers.forget_members(one.record, account);
     // Its last writer has an entry already, or is unknown.
@@ -36,37 +36,26 @@ std::vector<Expired> State::remove_expired(std::size_t most, const Account& acco
   return removed;
 }
 
-State::RecordsOfService State::records_of_service() const {
-  std::vector<Records*> all = service->records_of_state();
-  if (dynamic_cast<NamesRecords*>(service.get()) == nullptr) return {std::move(all), {}};
-  return {{all.front()}, {all.begin() + 1, all.end()}};
-}
-
-Records* State::records_of_members() const {
-  auto* const store = dynamic_cast<NamesRecords*>(service.get());
-  return store == nullptr ? nullptr : &store->records_of_members();
-}
-
 Bytes Executed::apply_to(State& state, const Account& account,
                          std::vector<Amendment>* amendments) const {
   if (context) {
-    dynamic_cast<Timed&>(*state.service).advance_time(context->time);
+    state.service->advance_time(context->time);
     state.remove_expired(kRemovedForEachUpdate + payload.size() / kBytesOfShortestDeadline,
                          account);
   }
   const bool amends = amendments != nullptr && account.rules().has(Feature::kExposure);
   const std::size_t most = read_any_update ? LastWriters::kMostOfMembers : kMostAmendedOfMembers;
-  ExecutionTrace trace(state, payload, account, amends ? most : 0);
-  auto* exact = dynamic_cast<NamesRecords*>(state.service.get());
-  Bytes now = exact == nullptr ? state.service->apply(payload)
-                               : exact->replay(payload, context ? context->rules : Rules::oldest());
+  const kv::ParsedRequest parsed(payload);
+  ExecutionTrace trace(state, state.service->footprint(parsed, account.rules()), account,
+                       amends ? most : 0);
+  Bytes now = state.service->replay(parsed, context ? context->rules : Rules::oldest());
   trace.finish();
   if (amends) {
     auto more = account.amendment(update, trace.read(), trace.touched().makes_or_deletes);
     if (more) amendments->push_back(std::move(*more));
   }
   state.note(trace.touched(), update, account);
-  const std::size_t earned = exact == nullptr ? 0 : exact->earned_removals();
+  const std::size_t earned = state.service->earned_removals();
   if (earned > 0) state.remove_expired(earned, account);
   return now;
 }
@@ -132,11 +121,11 @@ void Regeneration::seal() {
     pages.append(crypto::sha256(*content).view());
   }
   if (state_.writers.uses_records()) {
-    auto [first, later] = state_.records_of_service();
-    if (Records* members = state_.records_of_members()) later.push_back(members);
-    for (const Records* records : first) pages += records->digest();
-    for (const Records* records : later) {
-      if (records->size() > 0) pages += records->digest();
+    std::vector<Records*> all = state_.service->records_of_state();
+    all.push_back(state_.records_of_members());
+    // The store had one tree at first. Later ones must not change the digests of older versions.
+    for (const Records* records : all) {
+      if (records == all.front() || records->size() > 0) pages += records->digest();
     }
   }
   digest_ = crypto::sha256_parts({"steward/regenerated", pages});

@@ -9,21 +9,22 @@
 #include "service/audit/account.h"
 #include "service/audit/last_writers.h"
 #include "service/audit/paged_log.h"
+#include "service/kv/kv_store.h"
 
 namespace steward::audit {
 
 // A state of the service, and who wrote what in it.
 struct State {
-  std::unique_ptr<TraceableService> service;
+  std::unique_ptr<kv::KvStore> service;
   LastWriters writers;
 
-  State copy() const { return {service->clone(), writers}; }
+  State copy() const { return {std::make_unique<kv::KvStore>(*service), writers}; }
   std::vector<Node> writers_of(const std::vector<RecordId>& records, const Account& account,
                                const MemberUses& members = {}) const {
-    return writers.writers(records, members, account, *service);
+    return writers.writers(records, members, account, service->keys());
   }
   void note(const Touched& touched, Node update, const Account& account) {
-    writers.note(touched, update, account, *service);
+    writers.note(touched, update, account, service->keys());
   }
   // A reader who finds a key missing depends on the update that gave it its deadline.
   std::vector<Expired> remove_expired(std::size_t most, const Account& account);
@@ -35,14 +36,8 @@ struct State {
     service->use_records(empty);
     writers.use_records(empty);
   }
-  // The key-value store had one tree at first. Its later ones must not change the numbers that
-  // stored trees have, nor the digests that older rules compute.
-  struct RecordsOfService {
-    std::vector<Records*> first;
-    std::vector<Records*> later;
-  };
-  RecordsOfService records_of_service() const;
-  Records* records_of_members() const;  // Null if the service has none.
+  // The stores that execute the history do not list these among the records of their state.
+  Records* records_of_members() const { return &service->keys().nodes().records(); }
   std::uint64_t unmoved_bytes() const { return service->unmoved_bytes() + writers.unmoved_bytes(); }
 };
 

@@ -23,7 +23,7 @@ class Reserve {
   enum Of : unsigned { kKey, kUser };
 
   // `share`: bytes of updates, a third of them for the owner.
-  Reserve(Of of, std::unique_ptr<TraceableService> fresh, std::uint64_t share)
+  Reserve(Of of, std::unique_ptr<kv::KvStore> fresh, std::uint64_t share)
       : of_(of), share_(share), fresh_{std::move(fresh), {}}, state_(fresh_.copy()) {}
 
   Of of() const { return of_; }

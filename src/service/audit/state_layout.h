@@ -3,6 +3,7 @@
 
 #include <cstddef>
 
+#include "service/kv/store_part.h"
 #include "steward/state_machine.h"
 
 namespace steward::audit {
@@ -21,12 +22,11 @@ inline constexpr PageKey kHead = 14 * kPart;
 // Only a StoreWithoutGraph has this page. It holds the number at which the last graph has ended.
 inline constexpr PageKey kEndOfLastGraph = 15 * kPart;
 
-inline constexpr std::size_t kRecordsOfMembers = 6;
 inline constexpr std::size_t kRecordsOfStore = 7;
 
 // The number in AuditedService::records_of_state of the collection `own` of a key-value store.
 constexpr std::size_t records_of_base(std::size_t own) {
-  if (own == kRecordsOfMembers) return 35;
+  if (own == kv::kRecordsOfMembers) return 35;
   return own == 0 ? 6 : 22 + own;
 }
 constexpr std::size_t records_of_live(std::size_t own) { return own == 0 ? 9 : 26 + own; }

@@ -14,14 +14,9 @@ constexpr std::uint64_t kLargestEnd = std::uint64_t{1} << 62;
 
 }  // namespace
 
-void StoreWithoutGraph::set_rules(std::uint32_t rules) {
-  version_ = Rules(rules);
-  KvStore::set_rules(rules);
-}
-
 template <class Serve>
 Bytes StoreWithoutGraph::answer(BytesView payload, Serve serve) const {
-  const std::optional<Request> wrapped = parse_wrapped(payload, version_);
+  const std::optional<Request> wrapped = parse_wrapped(payload, rules());
   has_served_ = !wrapped || (wrapped->has_service() && wrapped->view() == VIEW_LIVE);
   if (!wrapped) return serve(payload);
   Response response;

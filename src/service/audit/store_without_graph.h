@@ -5,16 +5,14 @@
 
 #include <cstdint>
 
-#include "service/changes_accountability.h"
 #include "service/kv/kv_store.h"
 
 namespace steward::audit {
 
-class StoreWithoutGraph final : public kv::KvStore, public ChangesAccountability {
+class StoreWithoutGraph final : public kv::KvStore {
  public:
   using KvStore::KvStore;
 
-  void set_rules(std::uint32_t rules) override;
   Bytes apply_from(const Author& author, BytesView payload) override;
   Bytes apply_read_only(const Author& author, BytesView payload) override;
   Bytes query_from(BytesView client, BytesView payload) const override;
@@ -27,14 +25,13 @@ class StoreWithoutGraph final : public kv::KvStore, public ChangesAccountability
   void continue_after_restore(BytesView lasting, RulesOf kept) override;
 
   std::optional<Converted> convert(const ReadPages& read) const override;
-  GraphStart graph_start() const override { return {}; }
+  bool changes_accountability() const override { return true; }
 
  private:
   template <class Serve>
   Bytes answer(BytesView payload, Serve serve) const;
   bool load_end(std::optional<BytesView> page);
 
-  Rules version_ = Rules::oldest();
   std::uint64_t end_of_last_graph_ = 0;
   bool has_end_changed_ = false;
   mutable bool has_served_ = true;  // The last request has reached the store.

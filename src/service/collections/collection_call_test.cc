@@ -38,7 +38,7 @@ class Collections : public GuardedStoreTest {
 
 TEST_F(Collections, ASmallOneIsOneRecord) {
   call("HSET h a 1 b 2");
-  EXPECT_EQ(store_.records_of_members().size(), 0U);
+  EXPECT_EQ(store_.keys().nodes().records().size(), 0U);
   EXPECT_LT(store_.memory().used, 32U);
   restart();
   EXPECT_EQ(call("TYPE h"), "hash");
@@ -64,7 +64,7 @@ TEST_F(Collections, AWriteToAnExpiredOneBeginsAnew) {
   EXPECT_EQ(call("LPUSH k a"), "1");
   EXPECT_EQ(call("TTL k"), "-1");
   EXPECT_EQ(batches_until_freed(), 1);
-  EXPECT_EQ(store_.records_of_members().size(), 0U);
+  EXPECT_EQ(store_.keys().nodes().records().size(), 0U);
 }
 
 TEST_F(Collections, GarbageDoesNotGrowWithinABatch) {
@@ -175,7 +175,7 @@ TEST_F(Collections, Version7DoesNotKnowThem) {
   store_ = new_store(Rules(7));
   const Request request = request_of_lines({"HSET h a 1"});
   EXPECT_TRUE(send("gateway", request).values(0).error().starts_with("ERR unknown command"));
-  EXPECT_TRUE(store_.named_footprint(request.SerializeAsString(), Rules(7)).reads.empty());
+  EXPECT_TRUE(store_.footprint(ParsedRequest(request.SerializeAsString()), Rules(7)).reads.empty());
 }
 
 }  // namespace

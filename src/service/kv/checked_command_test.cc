@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "service/kv/command_table.h"
+#include "service/kv/parsed_request.h"
 #include "service/testing/guarded_store_case.h"
 
 namespace steward::kv {
@@ -77,6 +78,17 @@ TEST(CheckedCommand, RequestsThatAreNoCommandsNeedTheCategoriesOfTheirPrecedents
   }
 }
 
-}  // namespace
+TEST(ParsedRequest, FollowsTheRulesThatAreAskedForAndKeepsNothingOfAMalformedPayload) {
+  Request request;
+  request.add_commands()->add_args("hlen");
+  request.mutable_commands(0)->add_args("key");
+  const ParsedRequest sound(request.SerializeAsString());
+  EXPECT_TRUE(sound.checked(Rules::newest()).commands.at(0).is_valid());
+  EXPECT_FALSE(sound.checked(Rules::oldest()).commands.at(0).is_valid());
+  const ParsedRequest malformed(request.SerializeAsString() + "\xff");
+  EXPECT_EQ(malformed.error(), kMalformedRequest);
+  EXPECT_TRUE(malformed.request().commands().empty());
+}
 
+}  // namespace
 }  // namespace steward::kv

@@ -21,7 +21,7 @@ class Deadlines {
   void set(RecordKey key, std::optional<UnixMs> deadline);
   void clear();
 
-  // As in Timed.
+  // As in BuiltInService.
   std::optional<UnixMs> next_expiry(UnixMs after) const;
   // The keys that have expired first.
   std::vector<Bytes> expired(UnixMs now, std::size_t most) const;

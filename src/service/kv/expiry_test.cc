@@ -337,7 +337,7 @@ TEST_F(TimedStore, TimeDeadlinesVersionsAndScriptsAreInTheState) {
   say({"del", "b"});
   say({"watch", "b"});
   EXPECT_TRUE(send(watching).conflict());
-  EXPECT_FALSE(store_.load_changes({{Keyspace::kPages + 3 + Broker::kPages, std::nullopt}}));
+  EXPECT_FALSE(store_.load_changes({{Broker::kEndOfPages, std::nullopt}}));
 }
 
 }  // namespace

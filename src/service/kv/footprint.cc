@@ -9,6 +9,7 @@
 
 #include "service/kv/member_footprint.h"
 #include "service/kv/own_time.h"
+#include "service/kv/parsed_request.h"
 #include "service/kv/request_limits.h"
 #include "service/kv/watch.h"
 #include "service/kv/words.h"
@@ -41,12 +42,12 @@ bool is_divisible_command(const CheckedCommand& checked, bool in_transaction) {
 
 // The first command that changes which keys there are finds them as they are now. So it is enough
 // to see whether any would change them now.
-template <class Touched, class Identify>
-Touched footprint_in(const Keyspace& map, const CheckedRequest& checked, Identify identify) {
-  Touched touched;
-  std::set<decltype(identify(BytesView()))> deleted;
+audit::Touched footprint_in(const Keyspace& map, const CheckedRequest& checked,
+                            audit::RecordId (*identify)(const Keyspace&, BytesView)) {
+  audit::Touched touched;
+  std::set<audit::RecordId> deleted;
   const auto touch = [&](const Bytes& key, const Use& use) {
-    const auto record = identify(key);
+    const auto record = identify(map, key);
     if (!is_blind(use.effect)) touched.reads.push_back(record);
     if (use.effect == Effect::kDeletes) touched.tells_of.push_back(record);
     if (use.effect == Effect::kReads) return;
@@ -110,8 +111,10 @@ bool is_kept(const CheckedRequest& checked, const RequestTrace& trace, std::size
 
 }  // namespace
 
-Footprint hashed_footprint(const Keyspace& map, const CheckedRequest& checked) {
-  return footprint_in<Footprint>(map, checked, [&map](BytesView key) { return map.hash(key); });
+audit::Touched hashed_footprint(const Keyspace& map, const CheckedRequest& checked) {
+  return footprint_in(map, checked, [](const Keyspace& keys, BytesView key) {
+    return audit::RecordId{keys.hash(key), {}};
+  });
 }
 
 // A long key is named by its digest. The prefix gives the empty key a name too.
@@ -121,8 +124,7 @@ audit::RecordId record_of(const Keyspace& map, BytesView key) {
 
 audit::Touched named_footprint(const Keyspace& map, const CheckedRequest& checked, Rules of_store) {
   const Request& request = checked.request;
-  auto touched = footprint_in<audit::Touched>(
-      map, checked, [&map](BytesView key) { return record_of(map, key); });
+  audit::Touched touched = footprint_in(map, checked, record_of);
   for (const Bytes& entry : request.watches()) {
     touched.reads.push_back(record_of(map, Watch::decode(entry).key));
   }
@@ -187,8 +189,10 @@ audit::Touched touched_by_scripts(const Keyspace& map, const RequestTrace& trace
 
 // A transaction may be divided too, because the state that executes the history has no memory limit
 // to undo it.
-bool is_divisible(const CheckedRequest& checked) {
-  if (checked.request.commands_size() > kMaxRequestCommands / 2) return false;
+bool is_divisible(BytesView payload) {
+  const ParsedRequest parsed(payload);
+  const CheckedRequest& checked = parsed.checked(Rules::oldest());
+  if (parsed.error() || checked.request.commands_size() > kMaxRequestCommands / 2) return false;
   return std::ranges::all_of(checked.commands, [&checked](const CheckedCommand& command) {
     return is_divisible_command(command, checked.request.atomic());
   });
@@ -245,7 +249,9 @@ std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const R
   return AcceptedPart{done.SerializeAsString(), answered.SerializeAsString()};
 }
 
-Bytes title_of(const CheckedRequest& checked) {
+Bytes title_of(BytesView payload, Rules rules) {
+  const ParsedRequest parsed(payload);
+  const CheckedRequest& checked = parsed.checked(rules);
   const Request& request = checked.request;
   if (request.commands().empty()) return "nothing";
   // What it writes says more than what it reads on the way.

@@ -16,7 +16,7 @@ audit::RecordId record_of(const Keyspace& map, BytesView key);
 
 // `map` is the state before the request. The store that replays a request may follow other rules
 // than those under which it was checked.
-Footprint hashed_footprint(const Keyspace& map, const CheckedRequest& checked);
+audit::Touched hashed_footprint(const Keyspace& map, const CheckedRequest& checked);
 audit::Touched named_footprint(const Keyspace& map, const CheckedRequest& checked, Rules of_store);
 audit::Touched touched_by_scripts(const Keyspace& map, const RequestTrace& trace);
 
@@ -24,12 +24,13 @@ audit::Touched touched_by_scripts(const Keyspace& map, const RequestTrace& trace
 std::optional<Bytes> without_forbidden(const CheckedRequest& checked, const Permit& permit);
 
 // Whether the request has the same effect in pieces as it has whole, in every state.
-bool is_divisible(const CheckedRequest& checked);
+bool is_divisible(BytesView payload);
+// The shortest piece with at least so many bytes at the beginning of such a payload, or all of it.
 BytesView first_piece(BytesView payload, std::size_t bytes);
 
 // The part that the history keeps, or nullopt if it keeps the request as it is.
 std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const RequestTrace& trace,
                                           BytesView result);
-Bytes title_of(const CheckedRequest& checked);
+Bytes title_of(BytesView payload, Rules rules);
 
 }  // namespace steward::kv

@@ -227,14 +227,22 @@ bool Keyspace::has_version(BytesView key, std::uint64_t version) const {
 }
 
 void Keyspace::continue_from(const Keyspace& live) {
+  set_limit(live.limit_);
   time_ = live.time_;
   versions_given_ = live.versions_given_;
   saved_counters_.reset();
 }
 
-void Keyspace::continue_after_restore(UnixMs time, std::uint64_t versions_given) {
-  time_ = std::max(time_, time);
-  versions_given_ = std::max(versions_given_, versions_given);
+Bytes Keyspace::lasting_state() const {
+  Bytes lasting;
+  append_u64(lasting, time_);
+  append_u64(lasting, versions_given_);
+  return lasting;
+}
+
+void Keyspace::continue_after_restore(BytesView lasting, RulesOf /*kept*/) {
+  time_ = std::max(time_, read_u64(lasting, 0));
+  versions_given_ = std::max(versions_given_, read_u64(lasting, sizeof time_));
   saved_counters_.reset();
   trees_->versions.clear();
 }

@@ -7,6 +7,7 @@
 #include "service/collections/node_store.h"
 #include "service/kv/deadlines.h"
 #include "service/kv/legacy/paged_map.h"
+#include "service/kv/store_part.h"
 #include "service/kv/write_observer.h"
 #include "steward/records.h"
 
@@ -26,12 +27,13 @@ class Keyspace {
   // It holds the time, the number of versions and the counters of collections, unless all are 0.
   static constexpr PageKey kCountersPage = kBuckets + 1;
   static constexpr PageKey kPages = kBuckets + 2;  // Loading ignores later ones.
+  static_assert(kPages == kScriptsPage);
   static constexpr std::uint64_t kMaxWatched = 1 << 16;
 
   explicit Keyspace(const HashKey& hash_key)
       : first_key_(hash_key), hash_key_(hash_key), buckets_(hash_key) {}
 
-  void adopt_hash_key(BytesView key);  // as in HashKeyed
+  void adopt_hash_key(BytesView key);  // as in BuiltInService
 
   const HashKey& hash_key() const { return hash_key_; }
   std::uint64_t hash(BytesView key) const { return hash_of(hash_key_, key); }
@@ -103,11 +105,11 @@ class Keyspace {
   std::uint64_t watch(BytesView key);
   bool has_version(BytesView key, std::uint64_t version) const;
 
-  // For a regenerated state that replaces `live`.
+  // It is a StorePart. Neither the time nor the count of versions ever goes back. The limit
+  // outlasts only an adoption, and a restore voids all versions.
   void continue_from(const Keyspace& live);
-  // For a restored state that replaces one with these figures. It voids all versions.
-  void continue_after_restore(UnixMs time, std::uint64_t versions_given);
-  std::uint64_t versions_given() const { return versions_given_; }
+  Bytes lasting_state() const;
+  void continue_after_restore(BytesView lasting, RulesOf kept);
 
   // As in Records. A key in a bucket has no tag. The higher bits of a stored tag hold the type.
   static constexpr unsigned kTagBits = 60;

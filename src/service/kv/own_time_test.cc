@@ -280,7 +280,7 @@ TEST_F(OwnTime, TheHistoryNeedNotRewriteAPlainWriteThatNamesItsSender) {
   Request request = request_of({{"set", "a", "x"}});
   request.set_sender(1);
   const Bytes payload = request.SerializeAsString();
-  EXPECT_FALSE(store_.accepted(payload, store_.apply(payload)));
+  EXPECT_FALSE(store_.accepted(ParsedRequest(payload), store_.apply(payload)));
 }
 
 }  // namespace

@@ -9,7 +9,6 @@
 
 #include "common/probe.h"
 #include "service/access/refusals.h"
-#include "service/kv/command_table.h"
 #include "service/kv/own_time.h"
 #include "service/kv/reply.h"
 #include "service/kv/request_trace.h"
@@ -73,16 +72,16 @@ struct Budget {
 template <class Map>
 class Runner {
  public:
-  Runner(Map& map, const Request& request, const Setting& setting, Budget budget,
+  Runner(Map& map, const CheckedRequest& checked, const Setting& setting, Budget budget,
          Response& response)
       : map_(map),
-        request_(request),
-        commands_(check(request, setting.rules).commands),
+        request_(checked.request),
+        commands_(checked.commands),
         response_(response),
         setting_(setting),
         budget_(budget),
-        is_whole_(request.atomic() && setting.rules.has(Feature::kReservedResults)),
-        reserves_(request.reserved_bytes() > 0 && setting.rules.has(Feature::kReservedResults) &&
+        is_whole_(request_.atomic() && setting.rules.has(Feature::kReservedResults)),
+        reserves_(request_.reserved_bytes() > 0 && setting.rules.has(Feature::kReservedResults) &&
                   !setting.is_replay) {}
 
   // False means that a limit has struck inside a transaction, which the caller has to undo.
@@ -348,7 +347,7 @@ class Runner {
 
   Map& map_;
   const Request& request_;
-  const std::vector<CheckedCommand> commands_;
+  const std::vector<CheckedCommand>& commands_;
   Response& response_;
   const Setting& setting_;
   const Budget budget_;
@@ -380,8 +379,10 @@ void discard(Response& response) {
 
 }  // namespace
 
-Cost run_update(Keyspace& map, const Request& request, const Setting& setting, std::uint64_t spent,
-                Response& response, Access access) {
+Cost run_update(Keyspace& map, const CheckedRequest& checked, const Setting& setting,
+                std::uint64_t spent, Response& response, Access access) {
+  STEWARD_CHECK(checked.rules.is(setting.rules));
+  const Request& request = checked.request;
   const Rules rules = setting.rules;
   const bool has_budgets = rules.has(Feature::kWorkBudget);
   Budget budget = has_budgets ? budget_of(request, rules) : Budget();
@@ -392,7 +393,7 @@ Cost run_update(Keyspace& map, const Request& request, const Setting& setting, s
     budget.search = std::min(budget.search, kMaxUnreservedWork);
     budget.batch_is_spent = spent >= kMaxBatchWork;
   }
-  Runner runner(map, request, setting, budget, response);
+  Runner runner(map, checked, setting, budget, response);
   const bool is_transaction = request.atomic() && has_budgets && (undoes || map.memory().limit > 0);
   if (is_transaction) map.begin_transaction();
   const bool is_done = runner.run();
@@ -408,9 +409,9 @@ Cost run_update(Keyspace& map, const Request& request, const Setting& setting, s
   return runner.cost();
 }
 
-Cost run_query(const Keyspace& map, const Request& request, const Setting& setting,
+Cost run_query(const Keyspace& map, const CheckedRequest& checked, const Setting& setting,
                Response& response) {
-  Runner runner(map, request, setting, budget_of(request, setting.rules), response);
+  Runner runner(map, checked, setting, budget_of(checked.request, setting.rules), response);
   if (!runner.run()) discard(response);
   return runner.cost();
 }

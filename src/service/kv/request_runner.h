@@ -28,9 +28,9 @@ struct Cost {
 };
 
 // `spent` is the work of its client's key in this batch so far.
-Cost run_update(Keyspace& map, const Request& request, const Setting& setting, std::uint64_t spent,
-                Response& response, Access access);
-Cost run_query(const Keyspace& map, const Request& request, const Setting& setting,
+Cost run_update(Keyspace& map, const CheckedRequest& checked, const Setting& setting,
+                std::uint64_t spent, Response& response, Access access);
+Cost run_query(const Keyspace& map, const CheckedRequest& checked, const Setting& setting,
                Response& response);
 
 }  // namespace steward::kv

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "service/kv/command_table.h"
 #include "service/kv/keyspace.h"
 #include "service/kv/request_runner.h"
 #include "service/kv/request_trace.h"
@@ -126,7 +127,7 @@ Bytes error_of(BytesView source, int n, Rules rules) {
   const Setting setting{
       .rules = rules, .client_time = 1'700'000'000'000, .scripts = &scripts, .trace = &trace};
   Response response;
-  run_update(keys, request, setting, 0, response, Access::kReadWrite);
+  run_update(keys, check(request, setting.rules), setting, 0, response, Access::kReadWrite);
   return response.values_size() == 1 ? response.values(0).error() : "no reply";
 }
 

@@ -28,7 +28,7 @@ Status ScriptStore::follow(const ScriptOrder& order) {
   }
   allowed_ = std::move(allowed);
   allows_all_ = allows_all;
-  has_changed_ = true;
+  mark_all_changed();
   return {};
 }
 
@@ -57,12 +57,11 @@ std::optional<Bytes> ScriptStore::page() const {
   return policy().SerializeAsString();
 }
 
-bool ScriptStore::load(std::optional<BytesView> page) {
+bool ScriptStore::load_page(std::optional<BytesView> page) {
   ScriptPolicy policy;
   if (page && (page->empty() || !policy.ParseFromString(Bytes(*page)))) return false;
   allows_all_ = policy.all();
   allowed_ = {policy.digests().begin(), policy.digests().end()};
-  has_changed_ = false;
   return true;
 }
 

@@ -6,16 +6,16 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <utility>
 
 #include "common/result.h"
 #include "service/kv/kv.pb.h"
+#include "service/kv/store_part.h"
 #include "service/script/interpreter.h"
 #include "steward/records.h"
 
 namespace steward::kv {
 
-class ScriptStore {
+class ScriptStore : public OnePagePart<ScriptStore, kScriptsPage> {
  public:
   static constexpr std::size_t kMaxAllowed = 1024;
   static constexpr std::uint64_t kMaxCached = 1024;
@@ -38,15 +38,15 @@ class ScriptStore {
   // The policy is one page, which is absent while no script is allowed.
   void use_records(const Records& empty) { cache_ = empty; }
   Records& records() { return *cache_; }
-  void mark_changed() { has_changed_ = true; }
-  bool take_change() { return std::exchange(has_changed_, false); }
   std::optional<Bytes> page() const;
-  bool load(std::optional<BytesView> page);
+  bool load_page(std::optional<BytesView> page);
+  // A restore brings the snapshot's scripts and policy.
+  static Bytes lasting_state() { return {}; }
+  static void continue_after_restore(BytesView /*lasting*/, RulesOf /*kept*/) {}
 
  private:
   bool allows_all_ = false;
   std::set<Bytes> allowed_;
-  bool has_changed_ = false;
   std::optional<Records> cache_;
   std::shared_ptr<script::Interpreter> interpreter_ = std::make_shared<script::Interpreter>();
 };

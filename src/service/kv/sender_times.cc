@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "common/check.h"
 #include "common/probe.h"
 
 namespace steward::kv {
@@ -25,7 +26,7 @@ UnixMs SenderTimes::advance(BytesView client, std::uint64_t sender, UnixMs time)
   }
   entries.push_back({sender, latest});
   if (size_ > kMaxSenders) displace_one();
-  has_changed_ = true;
+  mark_all_changed();
   return latest;
 }
 
@@ -52,7 +53,7 @@ std::optional<Bytes> SenderTimes::page() const {
   return page;
 }
 
-bool SenderTimes::load(std::optional<BytesView> page) {
+bool SenderTimes::load_page(std::optional<BytesView> page) {
   constexpr std::size_t kLengthBytes = 4;
   constexpr std::size_t kNumberBytes = 8;
   *this = {};
@@ -67,6 +68,12 @@ bool SenderTimes::load(std::optional<BytesView> page) {
     rest.remove_prefix(length + 2 * kNumberBytes);
   }
   return true;
+}
+
+void SenderTimes::continue_after_restore(BytesView lasting, RulesOf /*kept*/) {
+  const bool is_loaded = load_page(lasting.empty() ? std::nullopt : std::optional(lasting));
+  STEWARD_CHECK(is_loaded);
+  mark_all_changed();
 }
 
 }  // namespace steward::kv

@@ -9,15 +9,15 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "common/bytes.h"
 #include "common/time.h"
+#include "service/kv/store_part.h"
 
 namespace steward::kv {
 
-class SenderTimes {
+class SenderTimes : public OnePagePart<SenderTimes, kSendersPage> {
  public:
   // A further process displaces the least recent one of the client key that has most. That matters
   // only if an older request of the displaced process is still under way.
@@ -27,11 +27,11 @@ class SenderTimes {
   UnixMs advance(BytesView client, std::uint64_t sender, UnixMs time);
   std::size_t size() const { return size_; }
 
-  // The page is absent while no process is known. load() returns false if it is malformed.
+  // The page is absent while no process is known.
   std::optional<Bytes> page() const;
-  bool load(std::optional<BytesView> page);
-  void mark_changed() { has_changed_ = true; }
-  bool take_change() { return std::exchange(has_changed_, false); }
+  bool load_page(std::optional<BytesView> page);
+  Bytes lasting_state() const { return page().value_or(""); }
+  void continue_after_restore(BytesView lasting, RulesOf kept);
 
  private:
   struct Entry {
@@ -43,7 +43,6 @@ class SenderTimes {
 
   std::map<Bytes, std::vector<Entry>, std::less<>> by_client_;  // The most recent entry is last.
   std::size_t size_ = 0;
-  bool has_changed_ = false;
 };
 
 }  // namespace steward::kv

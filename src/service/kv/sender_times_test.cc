@@ -23,7 +23,7 @@ TEST(SenderTimes, ALoadedCopyDisplacesTheSameProcesses) {
   EXPECT_FALSE(times.page());
   for (std::uint64_t i = 0; i < 2000; ++i) times.advance(Bytes(i % 3, 'k'), i * 7 % 1500, i);
   SenderTimes copy;
-  ASSERT_TRUE(copy.load(times.page()));
+  ASSERT_TRUE(copy.load_page(times.page()));
   for (SenderTimes* one : {&times, &copy}) one->advance("new", 1, 1);
   EXPECT_EQ(copy.page(), times.page());
 }
@@ -33,11 +33,11 @@ TEST(SenderTimes, AMalformedPageIsRefused) {
   times.advance("client", 1, 1);
   const Bytes entry = *times.page();
   for (std::size_t size = 0; size < entry.size(); ++size) {
-    EXPECT_FALSE(times.load(entry.substr(0, size))) << size;
+    EXPECT_FALSE(times.load_page(entry.substr(0, size))) << size;
   }
   Bytes too_many;
   for (std::size_t i = 0; i <= SenderTimes::kMaxSenders; ++i) too_many += entry;
-  EXPECT_FALSE(times.load(too_many));
+  EXPECT_FALSE(times.load_page(too_many));
 }
 
 }  // namespace

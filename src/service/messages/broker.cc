@@ -351,7 +351,7 @@ Status Broker::set_log_bytes(std::uint64_t bytes) {
 
 // --- the state
 
-void Broker::continue_after_restore(BytesView lasting) {
+void Broker::continue_after_restore(BytesView lasting, RulesOf /*kept*/) {
   BrokerPage before;
   const bool is_parsed = before.ParseFromString(Bytes(lasting));
   STEWARD_CHECK(is_parsed);
@@ -376,9 +376,11 @@ PageChanges Broker::collect() {
   PageChanges changes;
   const Bytes now = page();
   if (std::exchange(saved_page_, now) != now) {
-    changes[0] = now.empty() ? std::nullopt : std::optional(now);
+    changes[kBrokerPage] = now.empty() ? std::nullopt : std::optional(now);
   }
-  for (auto& [slot, content] : followers_.collect()) changes[1 + slot] = std::move(content);
+  for (auto& [slot, content] : followers_.collect()) {
+    changes[kBrokerPage + 1 + slot] = std::move(content);
+  }
   return changes;
 }
 
@@ -387,10 +389,21 @@ void Broker::mark_all_changed() {
   followers_.mark_all_changed();
 }
 
-void Broker::forget() { *this = Broker(log_.records()); }
+template <class Pages>
+bool Broker::load_pages(const Pages& pages) {
+  return std::all_of(pages.lower_bound(kBrokerPage), pages.lower_bound(kEndOfPages),
+                     [this](const auto& page) { return load_page(page.first, page.second); });
+}
 
-bool Broker::load(PageKey key, std::optional<BytesView> page) {
-  if (key > 0) return followers_.load(key - 1, page);
+bool Broker::load(const std::map<PageKey, Bytes>& pages) {
+  *this = Broker(log_.records());
+  return load_pages(pages);
+}
+
+bool Broker::load_changes(const PageChanges& pages) { return load_pages(pages); }
+
+bool Broker::load_page(PageKey key, std::optional<BytesView> page) {
+  if (key > kBrokerPage) return followers_.load(key - kBrokerPage - 1, page);
   saved_page_ = page.value_or("");
   if (!head_.ParseFromString(*saved_page_)) return false;
   log_.set_end(head_.end());

@@ -9,6 +9,7 @@
 
 #include "common/time.h"
 #include "service/access/rule_table.h"
+#include "service/kv/store_part.h"
 #include "service/messages/follower_table.h"
 #include "service/messages/keyspace_events.h"
 #include "service/messages/message_log.h"
@@ -17,7 +18,7 @@ namespace steward::kv {
 
 class Broker {
  public:
-  static constexpr PageKey kPages = 1 + FollowerTable::kSlots;
+  static constexpr PageKey kEndOfPages = kBrokerPage + 1 + FollowerTable::kSlots;
 
   // The client of a request, and what the request is charged.
   struct Caller {
@@ -54,16 +55,15 @@ class Broker {
   std::optional<UnixMs> next_sweep() const;
   void advance_time(UnixMs now);
 
-  // As in Restorable.
-  Bytes lasting_state() const { return page(); }
-  void continue_after_restore(BytesView lasting);
-
-  // As in StateMachine, with keys below kPages. forget() prepares for loading a whole state.
+  // It is a StorePart. Followers and messages outlast an adoption, but not a restore.
   Records& records() { return log_.records(); }
   PageChanges collect();
+  bool load(const std::map<PageKey, Bytes>& pages);
+  bool load_changes(const PageChanges& pages);
   void mark_all_changed();
-  void forget();
-  bool load(PageKey key, std::optional<BytesView> page);
+  Bytes lasting_state() const { return page(); }
+  void continue_after_restore(BytesView lasting, RulesOf kept);
+  void continue_from(const Broker& live) { *this = live; }
 
  private:
   using Slot = FollowerTable::Slot;
@@ -82,6 +82,9 @@ class Broker {
   void announce(Message::Kind kind);
   void deliver(Slot slot, std::uint64_t position, const Caller& caller, LogPage& page) const;
   Bytes page() const;
+  template <class Pages>
+  bool load_pages(const Pages& pages);
+  bool load_page(PageKey key, std::optional<BytesView> page);
 
   MessageLog log_;
   FollowerTable followers_;

@@ -62,7 +62,7 @@ struct TestFollower {
     using Kind = Follower::Request::Kind;
     for (bool has_moved = true; std::exchange(has_moved, false);) {
       std::ranges::move(core.take_requests(), std::back_inserter(waiting));
-      const std::uint64_t end = dynamic_cast<Signals&>(service).signal(wire::Signal::kMessages);
+      const std::uint64_t end = built_in_of(service).signal(wire::Signal::kMessages);
       for (const Follower::Request& one : std::exchange(waiting, {})) {
         if (one.at_least > end || (held != nullptr && one.pause > 0ms)) {
           waiting.push_back(one);

@@ -53,7 +53,7 @@ FlatReply flatten(const kv::Value& reply) {
 void CollectionCheck::follow(kv::KvStore& store) {
   log_end_ = store.signal(wire::Signal::kMessages);
   const bool is_empty = keys_.empty() && request_time_ != 0 && !store.has_deadlines();
-  if (is_empty && store.records_of_members().size() > 0)
+  if (is_empty && store.keys().nodes().records().size() > 0)
     violation("records outlive all collections");
   const auto is_over = [now = store.time()](const auto& one) {
     return one.second.deadline.value_or(now) < now;

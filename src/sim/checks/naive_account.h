@@ -13,16 +13,15 @@
 #include <vector>
 
 #include "service/audit/audit.pb.h"
-#include "service/batch_budget.h"
+#include "service/built_in.h"
 #include "service/kv/kv_store.h"
-#include "service/timed.h"
 #include "sim/checks/naive_members.h"
 
 namespace steward::sim {
 
 class NaiveStore;
 
-class NaiveAccount final : public StateMachine, public BatchBudget, public Timed {
+class NaiveAccount final : public StateMachine, public BuiltInService {
  public:
   explicit NaiveAccount(bool is_kept = true) : is_kept_(is_kept) {}
 

@@ -6,10 +6,7 @@
 
 #include "common/probe.h"
 #include "crypto/sha256.h"
-#include "service/batch_budget.h"
-#include "service/restorable.h"
-#include "service/signals.h"
-#include "service/timed.h"
+#include "service/built_in.h"
 #include "sim/checks/naive_account.h"
 #include "sim/checks/naive_store.h"
 #include "wire/epoch.pb.h"
@@ -23,9 +20,9 @@ namespace {
 // It is part of Feature::kRecords, and shows in results because no script runs during the move.
 constexpr std::uint64_t kBytesMovedAfterBatch = 128 << 10;
 
-Restorable& store_in(StateMachine& service) {
+BuiltInService& store_in(StateMachine& service) {
   auto* account = dynamic_cast<NaiveAccount*>(&service);
-  return account != nullptr ? account->store() : dynamic_cast<Restorable&>(service);
+  return account != nullptr ? account->store() : built_in_of(service);
 }
 
 }  // namespace
@@ -78,27 +75,23 @@ void Reference::compare_with(CollectionCheck& check) {
 
 void Reference::begin_batch() {
   (void)service_->collect();  // keeps the list of changed pages short
-  begin_batch_of(*service_);
+  built_in_of(*service_).begin_batch();
 }
 
 void Reference::end_batch() {
-  if (has_deadlines()) dynamic_cast<Timed&>(*service_).remove_expired();
+  if (has_deadlines()) built_in_of(*service_).remove_expired();
   if (rules_.has(Feature::kRecords) && service_->unmoved_bytes() > 0) {
     service_->move_to_records(kBytesMovedAfterBatch);
   }
 }
 
-bool Reference::has_deadlines() const {
-  const auto* timed = dynamic_cast<const Timed*>(service_.get());
-  return timed != nullptr && timed->has_deadlines();
-}
+bool Reference::has_deadlines() const { return built_in_of(*service_).has_deadlines(); }
 
 // It tries each reading as the time, and counts the servers and sites that have reached it. The
 // service hears only the latest, because a step in between would shift the sweeps of followers.
 void Reference::report_clock(Sequence sequence, const wire::Update& report,
                              const ClusterConfig& config, const crypto::KeyDirectory& keys) {
-  auto* timed = dynamic_cast<Timed*>(service_.get());
-  if (!admit(sequence, report) || timed == nullptr) return;
+  if (!admit(sequence, report)) return;
   clocks_[report.client()] = report.clock_ms();
   UnixMs agreed = 0;
   for (const auto& [unused, time] : clocks_) {
@@ -119,7 +112,7 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
       agreed = std::max(agreed, time);
     }
   }
-  timed->advance_time(agreed);
+  built_in_of(*service_).advance_time(agreed);
 }
 
 bool Reference::admit(Sequence sequence, const wire::Update& update) {
@@ -159,7 +152,7 @@ void Reference::take_restore_step(const wire::Update& update) {
   if (!step.has_end()) return;
   const wire::RestoreEnd& end = step.end();
   const bool is_chosen = rules_.has(Feature::kChosenRestoreRules) && end.has_seen_rules_version();
-  const auto& store = dynamic_cast<const Signals&>(store_in(*service_));
+  const BuiltInService& store = store_in(*service_);
   const std::uint64_t seen_edits = end.seen_rules_version();
   if (is_chosen && seen_edits != store.signal(wire::Signal::kPermissions)) {
     return restore_id_.clear();
@@ -181,7 +174,7 @@ void Reference::restore(bool takes_snapshots_rules) {
   for (const wire::Update& old : restored_) {
     service_->apply_from({old.client(), old.SerializeAsString()}, old.payload());
   }
-  begin_batch_of(*service_);
+  built_in_of(*service_).begin_batch();
   if (rules_.has(Feature::kRestoreIntoEmptyStore)) {
     store_in(*service_).continue_after_restore(
         store_in(*replaced).lasting_state(),

@@ -4,7 +4,7 @@
 #include <sstream>
 #include <string>
 
-#include "service/timed.h"
+#include "service/built_in.h"
 
 namespace steward::sim {
 namespace {

@@ -7,7 +7,7 @@
 #include "server/state/execution.h"
 #include "server/state/transfer/state_donor.h"
 #include "service/access/access.pb.h"
-#include "service/hash_keyed.h"
+#include "service/built_in.h"
 #include "service/kv/kv.pb.h"
 #include "sim/checks/naive_account.h"
 #include "wire/batch.h"
@@ -42,7 +42,7 @@ std::vector<wire::Update> old_history(const ClusterConfig& config) {
 std::deque<wire::RestoreStep> steps_after(const std::vector<wire::Update>& history,
                                           std::unique_ptr<StateMachine> service,
                                           std::size_t step_bytes) {
-  adopt_hash_key_in(*service, kOldHashKey);
+  built_in_of(*service).adopt_hash_key(kOldHashKey);
   state::PageSet pages;
   state::Execution execution(std::move(service), pages);
   for (const wire::Update& update : history) {

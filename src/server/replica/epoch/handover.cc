@@ -20,7 +20,7 @@ Handover::Handover(const ordering::EpochConfig& epoch, EpochExchange& exchange,
       offers_(epoch.cluster, exchange.routes(), box),
       pull_(exchange, epoch.nonce, snapshots.pages().forest(), box) {
   if (!execution.service().serves_readers()) exchange.refuse_readers();
-  if (!execution.service().changes_accountability()) exchange.refuse_accountability();
+  if (!execution.service().built_in().changes_accountability()) exchange.refuse_accountability();
   offers_.share([this](Sequence position) { return pull_.shared(position); });
 }
 

@@ -12,7 +12,7 @@
 #include "server/replica/epoch/state_pull.h"
 #include "server/state/stored_states.h"
 #include "server/state/transfer/state_donor.h"
-#include "service/changes_accountability.h"
+#include "service/built_in.h"
 #include "steward/read_only.h"
 
 namespace steward::replica {
@@ -57,7 +57,7 @@ JoiningServer::JoiningServer(Options& options)
   given_.share([this](Sequence position) { return pull_.shared(position); });
   if (dynamic_cast<ReadOnlyClients*>(options.state_machine.get()) == nullptr)
     exchange().refuse_readers();
-  if (dynamic_cast<ChangesAccountability*>(options.state_machine.get()) == nullptr)
+  if (!options.state_machine || !built_in_of(*options.state_machine).changes_accountability())
     exchange().refuse_accountability();
 }
 

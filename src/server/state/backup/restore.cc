@@ -5,7 +5,6 @@
 
 #include "common/probe.h"
 #include "server/state/page_keys.h"
-#include "service/hash_keyed.h"
 #include "storage/records/tree.h"
 
 namespace steward::state {
@@ -55,7 +54,7 @@ Bytes Restore::execute(BytesView step, std::uint64_t updates, Rules rules) {
   if (std::ranges::count(state_.histories(), history) > 0) result.set_history(history);
   if (is_sound && parsed.asks_for_rules() && rules.has(Feature::kChosenRestoreRules)) {
     result.set_cluster_version(rules.number());
-    if (restorable_ != nullptr) result.set_access_rules(restorable_->access_rules());
+    if (built_in_.is_store()) result.set_access_rules(built_in_.access_rules());
   }
   const auto obstacle = why_not_empty(updates + 1);
   result.set_is_empty(!obstacle);
@@ -120,7 +119,7 @@ Progress Restore::report(const Failure& failure) {
 }
 
 std::optional<std::string> Restore::why_not_empty(std::uint64_t updates) const {
-  if (restorable_ != nullptr) return restorable_->why_not_empty();
+  if (built_in_.is_store()) return built_in_.why_not_empty();
   if (updates == state_.updates() && restores() == 0) return std::nullopt;
   return "its service has executed updates or was restored, and cannot say whether it is empty";
 }
@@ -225,7 +224,7 @@ std::map<PageKey, Bytes> Restore::staged_pages() const {
 // The last step decides, so no edit of the rules can come between the decision and its effect.
 Result<RulesOf> Restore::settle_rules(const wire::RestoreEnd& end,
                                       const std::map<PageKey, Bytes>& pages, Rules rules) const {
-  if (restorable_ == nullptr || !rules.has(Feature::kChosenRestoreRules)) {
+  if (!built_in_.is_store() || !rules.has(Feature::kChosenRestoreRules)) {
     return RulesOf::kClusterIfAny;
   }
   RulesChoice choice{.seen_version = end.seen_rules_version()};
@@ -237,7 +236,7 @@ Result<RulesOf> Restore::settle_rules(const wire::RestoreEnd& end,
     return history.size() > sizeof(crypto::Digest) &&
            state_.id().starts_with(history.substr(sizeof(crypto::Digest)));
   });
-  auto kept = restorable_->settle_rules(pages, choice);
+  auto kept = built_in_.settle_rules(pages, choice);
   if (!kept) probe<"restore refused for its access rules">();
   if (kept && choice.chosen) probe<"restore keeps the chosen access rules">();
   return kept;
@@ -255,9 +254,9 @@ Restore::Failure Restore::finish(const wire::RestoreEnd& end, Rules rules) {
   const Result<RulesOf> kept = settle_rules(end, pages, rules);
   if (!kept) return kept.error().message;
 
-  const bool continues = restorable_ != nullptr && rules.has(Feature::kRestoreIntoEmptyStore);
-  const Bytes lasting = continues ? restorable_->lasting_state() : Bytes();
-  const std::string settings = continues ? restorable_->settings() : "";
+  const bool continues = built_in_.is_store() && rules.has(Feature::kRestoreIntoEmptyStore);
+  const Bytes lasting = continues ? built_in_.lasting_state() : Bytes();
+  const std::string settings = continues ? built_in_.settings() : "";
   pages_.apply(service_.collect(), kServicePages);
   const std::map<PageKey, Bytes> first = pages_.range(kServicePages, 0);
   if (!exchange_state(end.hash_key(), pages)) {
@@ -275,9 +274,9 @@ Restore::Failure Restore::finish(const wire::RestoreEnd& end, Rules rules) {
   state_.set_hash_key(end.hash_key());
   order_ = "a snapshot is restored";
   if (!continues) return {};
-  restorable_->continue_after_restore(lasting, *kept);
+  built_in_.continue_after_restore(lasting, *kept);
   state_.set_replaced_settings(settings);
-  state_.set_restored_settings(restorable_->settings());
+  state_.set_restored_settings(built_in_.settings());
   return {};
 }
 
@@ -290,7 +289,7 @@ bool Restore::exchange_state(BytesView hash_key, const std::map<PageKey, Bytes>&
     own->tree().become(staged.write());
     staged.become(std::move(root));
   }
-  adopt_hash_key_in(service_, hash_key);
+  built_in_.adopt_hash_key(hash_key);
   return service_.load(pages);
 }
 
@@ -330,7 +329,7 @@ Restore::Loaded Restore::load() {
   }
   if (is_under_way()) probe<"state loaded during a restore">();
   if (state_.hash_key() == key_before && restores() == restores_before) return Loaded::kContinued;
-  adopt_hash_key_in(service_, state_.hash_key());
+  built_in_.adopt_hash_key(state_.hash_key());
   return Loaded::kReplaced;
 }
 

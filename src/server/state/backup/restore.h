@@ -11,7 +11,7 @@
 
 #include "common/features.h"
 #include "server/state/page_set.h"
-#include "service/restorable.h"
+#include "service/built_in.h"
 #include "wire/restore.pb.h"
 
 namespace steward::state {
@@ -27,7 +27,7 @@ class Restore {
   // `service` and `pages` outlive it. `operators_needed` is that of the epoch.
   Restore(StateMachine& service, PageSet& pages, std::uint32_t operators_needed)
       : service_(service),
-        restorable_(dynamic_cast<Restorable*>(&service)),
+        built_in_(built_in_of(service)),
         pages_(pages),
         operators_needed_(operators_needed) {}
 
@@ -84,7 +84,7 @@ class Restore {
   void enter(wire::RestoreProgress::Phase phase);
 
   StateMachine& service_;
-  Restorable* const restorable_;  // This is the service, if it can say that it is empty.
+  BuiltInService& built_in_;
   PageSet& pages_;
   const std::uint32_t operators_needed_;
   wire::RestoreProgress state_;

@@ -172,7 +172,8 @@ TEST_P(RestoreTest, AccessRulesThatAreEditedMeanwhileVoidTheChoice) {
   EXPECT_EQ(users_of(new_), "default;");
   EXPECT_EQ(restore_all(new_, choosing(steps_, RulesOf::kSnapshot, 1)).error(), "");
   EXPECT_EQ(users_of(new_), "");
-  EXPECT_EQ(new_.execution.service().signal(wire::Signal::kPermissions), 2U);  // Gateways notice.
+  EXPECT_EQ(new_.execution.service().built_in().signal(wire::Signal::kPermissions),
+            2U);  // Gateways notice.
 }
 
 TEST_P(RestoreTest, AccessRulesOutlastTheClustersOwnSnapshotUnlessTheyOpenIt) {

@@ -10,7 +10,7 @@ namespace steward::state {
 
 void SnapshotHolder::on_request(step::ConnectionId connection,
                                 const wire::SnapshotRequest& request) {
-  if (!execution_.service().may_read_everything(request.client())) {
+  if (!execution_.service().built_in().may_read_everything(request.client())) {
     return box_.count(counters::kSnapshotForbidden);
   }
   if (request.has_part()) return give(connection, request);
