@@ -1,6 +1,6 @@
 steward_library(gateway
   SOURCES access.cc buffers.cc client.cc connection.cc users.cc describe.cc event_loop.cc exposure.cc
-    foreign.cc gateway.cc keys_in_pieces.cc load.cc local_commands.cc open_files.cc passwords.cc resp.cc
+    foreign.cc gateway.cc local_commands.cc open_files.cc passwords.cc resp.cc
     measure.cc packer.cc revocation.cc scheduler.cc socket_stream.cc tls.cc watched_keys.cc replies.cc
     colliding_arguments.cc log_follower.cc acl_commands.cc acl_log.cc backlog.cc command_guard.cc
     config_commands.cc fan_out.cc login_commands.cc logins.cc outbox.cc password_checker.cc

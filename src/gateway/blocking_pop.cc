@@ -55,13 +55,6 @@ std::optional<kv::Command> BlockingPop::make_read() const {
   return read;
 }
 
-void BlockingPop::adjust(kv::Request& request) const {
-  if (!is_reading()) return;
-  request.set_login(kv::key_only_login());  // The user may have the right to pop only.
-  // A key that has expired only by this gateway's clock can be extended, and no message says so.
-  request.set_heeds_own_time(false);
-}
-
 std::optional<OrderedPop> BlockingPop::ordered_pop() const {
   if (state_ != State::kPopping || spec_->moves()) return std::nullopt;
   return OrderedPop{spec_->type, kv::takes_upper_end(*spec_, command_)};

@@ -29,8 +29,6 @@ class BlockingPop {
   bool is_reading() const { return state_ == State::kReading; }
   // Whether that read has to be ordered.
   bool needs_latest_state() const { return shared_.linearizable_reads && !session_.is_blocked; }
-  // Call it just before the round's request leaves.
-  void adjust(kv::Request& request) const;
   // It is nullopt unless the round can take elements that would have to be returned.
   std::optional<OrderedPop> ordered_pop() const;
   // Takes the last reply of a round. If it returns true, the reply is withheld.

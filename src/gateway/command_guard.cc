@@ -31,7 +31,7 @@ bool CommandGuard::must_wait(const ParsedCommand& parsed) {
            shared_.started + (is_in_file ? kTimeToConnect : kTimeBeforeRefusal);
   }
   return awaits_rules() ||
-         (!session_.in_transaction && awaits_password_check(shared_, session_, *given));
+         (!session_.transaction.is_open() && awaits_password_check(shared_, session_, *given));
 }
 
 bool CommandGuard::awaits_rules() {
@@ -50,7 +50,7 @@ std::optional<std::string> CommandGuard::check(const ParsedCommand& parsed) {
 
 std::optional<std::string> CommandGuard::check_queued() {
   if (shared_.permissions.table.empty()) return std::nullopt;
-  for (const ParsedCommand& one : session_.queued) {
+  for (const ParsedCommand& one : session_.transaction.commands()) {
     if (auto error = check(one)) return error;
   }
   return std::nullopt;
@@ -75,12 +75,13 @@ std::optional<std::string> CommandGuard::check_rules(const ParsedCommand& parsed
     }
   }
   if (!refusal) return std::nullopt;
-  shared_.acl_log.add(*refusal, user_name(session_.login), session_, session_.in_transaction);
+  shared_.acl_log.add(*refusal, user_name(session_.login), session_,
+                      session_.transaction.is_open());
   return kv::error_of(*refusal);
 }
 
 std::optional<std::string> CommandGuard::check_mode(const ParsedCommand& parsed) const {
-  if (parsed.row.as<SubscriptionVerb>() != nullptr && session_.in_transaction) {
+  if (parsed.row.as<SubscriptionVerb>() != nullptr && session_.transaction.is_open()) {
     return "ERR subscriptions cannot change inside MULTI: send this command before or after it";
   }
   if (session_.only_listens() && !parsed.row.has(Trait::kServesSubscribers)) {
@@ -88,7 +89,7 @@ std::optional<std::string> CommandGuard::check_mode(const ParsedCommand& parsed)
            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "
            "context";
   }
-  if (session_.in_transaction && !shared_.permissions.table.users().empty() &&
+  if (session_.transaction.is_open() && !shared_.permissions.table.users().empty() &&
       credentials_in(parsed)) {
     return "ERR a transaction has one user: log in before MULTI";
   }

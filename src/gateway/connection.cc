@@ -1,6 +1,6 @@
 #include "gateway/connection.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "gateway/config_commands.h"
 #include "gateway/describe.h"
@@ -112,8 +112,8 @@ void Connection::end_broken_input() {
 
 std::size_t Connection::held_input() const {
   const std::size_t commands =
-      backlog_.size() + session_.queued.size() + to_run_.size() + slots_.size();
-  return 2 * (backlog_.cost() + queued_cost_ + to_run_cost_ + round_cost_ +
+      backlog_.size() + session_.transaction.commands().size() + slots_.size();
+  return 2 * (backlog_.cost() + session_.transaction.cost() + round_cost_ +
               session_.watched.bytes()) +
          commands * kCommandOverhead + round_arguments_ * sizeof(Bytes) +
          backlog_.unparsed_bytes() + subscriber_.pending_bytes() + session_.name.size() +
@@ -124,14 +124,17 @@ std::optional<Connection::Request> Connection::advance(Turn turn) {
   if (waiting_) return std::nullopt;
   is_held_ = false;
   if (subscriber_.has_ended()) stop_input();
-  if (timing_.has_given_up()) return fill_all("TRYAGAIN " + timing_.why("gateway")), std::nullopt;
-  if (pieces_) return ask_next_piece();
+  if (exchange_.timing().has_given_up()) {
+    fill_all("TRYAGAIN " + exchange_.timing().why("gateway"));
+    return std::nullopt;
+  }
+  if (exchange_.is_within_command()) return make_request(turn.values);
   if (pop_.is_asleep()) resume_pop();
   if (pop_.is_asleep()) return std::nullopt;
   const bool whole = gather(turn.work);
   const bool asks = request_.commands_size() > 0;
   if (whole && asks) return make_request(turn.values);
-  if (asks || !to_run_.empty()) return std::nullopt;
+  if (asks || session_.transaction.is_running()) return std::nullopt;
   fill_all({});
   if (backlog_.empty() && is_broken()) end_broken_input();
   return std::nullopt;
@@ -149,84 +152,36 @@ void Connection::resume_pop() {
 bool Connection::gather(std::size_t work) {
   const std::size_t ready_before = slots_.ready_bytes();
   for (std::size_t done = 0;;) {
+    const bool is_queued = session_.transaction.is_running();
     const ParsedCommand* next =
-        to_run_.empty() ? backlog_.peek(session_.authenticated) : &to_run_.back();
-    if (next == nullptr || (to_run_.empty() && !fits_round(*next))) return true;
+        is_queued ? &session_.transaction.next() : backlog_.peek(session_.authenticated);
+    if (next == nullptr || (!is_queued && !fits_round(*next))) return true;
     if (done + (slots_.ready_bytes() - ready_before) / kReplyBytesPerWork >= work) return false;
     done += 1 + next->cost / 256;
-    to_run_.empty() ? take(backlog_.take()) : run_queued();
+    is_queued ? run_queued() : take(backlog_.take());
   }
 }
 
 Connection::Request Connection::make_request(std::size_t values) {
   waiting_ = true;
-  Request out;
-  out.update = is_ordered();
-  is_tracked_ = tracks();
-  request_.set_can_track(!is_tracked_);
+  const kv::Route route{slots_.is_ordered(), tracks(), author_.name(), session_.view};
   // A later part has to name all that the earlier ones have read.
-  const bool whole =
-      request_.atomic() ||
-      (out.update && is_tracked_ && reader_.size() + round_arguments_ >= limits::kMaxDependencies);
-  for (asked_ = 0; asked_ < request_.commands_size(); ++asked_) {
-    Load more = out.load;
-    more.add({slots_.spec_of(asked_), request_.commands(asked_)});
-    if (out.load.values >= values && more.values > out.load.values && !whole) break;
-    out.load = more;
-  }
-  out.pause = timing_.stamp(request_, asked_, shared_.clock, shared_.host.wall_clock());
-  pop_.adjust(request_);
-  out.is_transaction = request_.atomic();
-  out.pop = pop_.ordered_pop();
-  asked_values_ = out.load.values;
-  // The result of a read is not kept, and cannot be lost.
-  if (out.update) {
-    out.load.reserved = reservation_.bytes_for(out.load, static_cast<std::size_t>(asked_));
-  }
-  request_.set_reserved_bytes(
-      static_cast<std::uint32_t>(out.update ? out.load.reserved : limits::kMaxResultBytes));
-  if (asked_ == request_.commands_size()) {
-    out.payload = request_.SerializeAsString();
-  } else {
-    google::protobuf::RepeatedPtrField<kv::Command> others(request_.commands().begin(),
-                                                           request_.commands().begin() + asked_);
-    request_.mutable_commands()->Swap(&others);
-    out.payload = request_.SerializeAsString();
-    request_.mutable_commands()->Swap(&others);
-  }
-  wrap(out);
+  const bool whole = route.is_ordered && route.is_tracked &&
+                     reader_.size() + round_arguments_ >= limits::kMaxDependencies;
+  // The user may have the right to pop only. Besides, a key that has expired only by this gateway's
+  // clock can be extended, and no message says so.
+  if (pop_.is_reading()) exchange_.act_as_process();
+  Request out{exchange_.next(route, shared_.host.wall_clock(), whole ? SIZE_MAX : values),
+              pop_.ordered_pop(), request_.atomic()};
+  if (out.pop && route.is_tracked) out.pop->author = author_.name();
   return out;
-}
-
-Connection::Request Connection::ask_next_piece() {
-  waiting_ = true;
-  is_tracked_ = tracks();
-  kv::Request scan;
-  scan.set_can_track(!is_tracked_);
-  scan.set_login(request_.login());
-  *scan.add_commands() = pieces_->next_command();
-  scan.set_reserved_bytes(limits::kMaxResultBytes);
-  timing_.stamp(scan, 1, shared_.clock, shared_.host.wall_clock());
-  Request out{false, scan.SerializeAsString(), {}};
-  out.load.add(kv::check(scan.commands(0)));
-  wrap(out);
-  return out;
-}
-
-void Connection::wrap(Request& out) {
-  if (is_tracked_) {
-    out.payload =
-        reader_.request(std::move(out.payload), out.update, session_.view, author_.name());
-    if (out.pop) out.pop->author = author_.name();
-  }
-  out.load.bytes = out.payload.size();
 }
 
 bool Connection::fits_round(const ParsedCommand& next) const {
   if (round_closed_ || is_held_) return false;
   if (slots_.empty()) return true;
   const CommandRow row = next.row;
-  if (session_.in_transaction && row.is(Control::kExec)) return false;
+  if (session_.transaction.is_open() && row.is(Control::kExec)) return false;
   if (!session_.watched.empty() && row.has(Trait::kEndsWatching)) return false;
   if (tracks() && (row.has(Trait::kChangesView) || row.is_on(kv::Target::kAlternativeKeys)))
     return false;
@@ -251,10 +206,11 @@ void Connection::take(ParsedCommand parsed) {
   ++shared_.commands_processed;
   if (problem) return reject(parsed, *problem);
   session_.last_command = row.spec->name;
-  if (row.local != nullptr || session_.in_transaction || session_.only_listens()) {
+  if (row.local != nullptr || session_.transaction.is_open() || session_.only_listens()) {
     problem = guard_.check(parsed);
   }
-  if (const auto* verb = row.as<SubscriptionVerb>(); verb != nullptr && !session_.in_transaction) {
+  if (const auto* verb = row.as<SubscriptionVerb>();
+      verb != nullptr && !session_.transaction.is_open()) {
     return subscriber_.take(*verb, parsed.command, std::move(problem));
   }
   problem ? reject(parsed, *problem) : dispatch(std::move(parsed));
@@ -265,7 +221,7 @@ bool Connection::must_wait(const ParsedCommand& parsed) {
   round_closed_ = needs_answer_first(parsed.row, request_, author_.has_write());
   if (round_closed_) return true;
   const auto* verb = parsed.row.as<SubscriptionVerb>();
-  if (verb == nullptr || session_.in_transaction) {
+  if (verb == nullptr || session_.transaction.is_open()) {
     is_held_ =
         subscriber_.owes_replies() || (parsed.row.local != nullptr && guard_.must_wait(parsed));
     return is_held_;
@@ -280,18 +236,19 @@ void Connection::dispatch(ParsedCommand parsed) {
   // This holds without a graph too, because one may start before the round is executed.
   round_closed_ |= !request_.commands().empty() && row.has(Trait::kChangesUser);
   if (const auto* control = row.as<Control>()) return run_control(*control);
-  if (!session_.in_transaction) return run(std::move(parsed));
+  if (!session_.transaction.is_open()) return run(std::move(parsed));
   if (row.watches()) return reply_error("ERR WATCH inside MULTI is not allowed");
   if (tracks() && row.has(Trait::kChangesView)) {
     return reject(parsed, "ERR SELECT inside MULTI is not allowed here");
   }
-  queue(std::move(parsed));
+  const bool fits = session_.transaction.queue(std::move(parsed), session_.watched);
+  fits ? reply_simple("QUEUED") : reply_error(kTransactionTooLarge);
 }
 
 // Before it runs. An EXEC takes its transaction with it.
 void Connection::reject(const ParsedCommand& parsed, std::string_view problem) {
   if (parsed.row.has(Trait::kNamesDatabase)) note_refused_select(shared_, session_, parsed.command);
-  session_.transaction_failed |= session_.in_transaction;
+  session_.transaction.note_refusal();
   if (parsed.row.watches() && problem.find(" exceeds ") != BytesView::npos) session_.watched.fail();
   if (!parsed.row.is(Control::kExec)) return reply_error(problem);
   end_transaction();
@@ -302,13 +259,13 @@ void Connection::reject(const ParsedCommand& parsed, std::string_view problem) {
 void Connection::run_control(Control control) {
   switch (control) {
     case Control::kMulti:
-      if (session_.in_transaction) return reply_error("ERR MULTI calls can not be nested");
-      session_.in_transaction = true;
+      if (session_.transaction.is_open()) return reply_error("ERR MULTI calls can not be nested");
+      session_.transaction.open();
       return reply_simple("OK");
     case Control::kExec:
       return exec();
     case Control::kDiscard:
-      if (!session_.in_transaction) return reply_error("ERR DISCARD without MULTI");
+      if (!session_.transaction.is_open()) return reply_error("ERR DISCARD without MULTI");
       end_transaction();
       return reply_simple("OK");
     case Control::kReset:
@@ -327,21 +284,17 @@ void Connection::run_control(Control control) {
 }
 
 void Connection::end_transaction() {
-  session_.in_transaction = false;
-  session_.transaction_failed = false;
+  session_.transaction = {};
   session_.watched = {};
-  session_.queued = std::vector<ParsedCommand>();  // {} would keep the memory
-  queued_cost_ = 0;
 }
 
 void Connection::exec() {
-  if (!session_.in_transaction) return reply_error("ERR EXEC without MULTI");
-  const bool failed = session_.transaction_failed;
+  Transaction& transaction = session_.transaction;
+  if (!transaction.is_open()) return reply_error("ERR EXEC without MULTI");
+  const bool failed = transaction.has_failed();
   const auto refusal = failed ? std::nullopt : guard_.check_queued();
-  const std::size_t cost = queued_cost_;
-  std::vector<ParsedCommand> queued = std::move(session_.queued);
-  const WatchedKeys watched = std::move(session_.watched);
-  end_transaction();
+  const WatchedKeys watched = std::exchange(session_.watched, {});
+  if (failed || refusal || watched.has_failed()) end_transaction();
   if (failed) {
     return reply_error("EXECABORT Transaction discarded because of previous errors.");
   }
@@ -352,37 +305,19 @@ void Connection::exec() {
   watched.add_to(request_);
   if (!watched.empty()) ask_nothing({.kind = Slot::Kind::kCheck, .ordered = true});
   Bytes header;
-  write_array_header(queued.size(), header);
+  write_array_header(transaction.commands().size(), header);
   slots_.add_ready(std::move(header));
-  to_run_ = std::move(queued);
-  to_run_cost_ = cost;
-  std::reverse(to_run_.begin(), to_run_.end());
+  transaction.run();
 }
 
 // The service bounds its replies to a transaction in the same way. Nothing has been sent to it yet.
 void Connection::run_queued() {
-  ParsedCommand parsed = std::move(to_run_.back());
-  to_run_.pop_back();
-  to_run_cost_ -= parsed.cost;
-  if (to_run_.empty()) to_run_.shrink_to_fit();
+  ParsedCommand parsed = session_.transaction.take_next();
   if (slots_.ready_bytes() > limits::kMaxResultBytes && parsed.row.local != nullptr) {
-    to_run_ = std::vector<ParsedCommand>();
-    to_run_cost_ = 0;
+    end_transaction();
     return fill_all(std::string(kDiscarded) + std::string(kRepliesTooLarge));
   }
   run(std::move(parsed));
-}
-
-void Connection::queue(ParsedCommand parsed) {
-  const std::size_t commands = session_.queued.size() + (session_.watched.empty() ? 0 : 1);
-  if (session_.watched.bytes() + queued_cost_ + parsed.cost > kMaxRequestCost ||
-      commands >= kv::kMaxRequestCommands) {
-    session_.transaction_failed = true;
-    return reply_error(kTransactionTooLarge);
-  }
-  queued_cost_ += parsed.cost;
-  session_.queued.push_back(std::move(parsed));
-  reply_simple("QUEUED");
 }
 
 void Connection::run(ParsedCommand parsed) {
@@ -477,12 +412,11 @@ void Connection::ask_service(const kv::CommandSpec& spec, kv::Command command, S
   for (const Bytes& argument : command.args()) round_cost_ += argument.size() + 8;
   round_arguments_ += static_cast<std::size_t>(command.args_size());
   slot.protocol = session_.protocol;
-  if (request_.commands().empty() && session_.login.ByteSizeLong() > 0) {
-    request_.set_login(session_.login.SerializeAsString());
-  }
+  if (request_.commands().empty() && session_.login.ByteSizeLong() > 0)
+    exchange_.act_as(session_.login);
   author_.note(author_of(shared_, session_), spec.writes());
-  *request_.add_commands() = std::move(command);
-  slots_.add(std::move(slot), spec);
+  exchange_.add(spec, std::move(command));
+  slots_.add(std::move(slot));
 }
 
 void Connection::reply(const kv::Value& value) {
@@ -494,71 +428,35 @@ void Connection::reply(const kv::Value& value) {
 void Connection::complete(const Result<Bytes>& result) {
   if (!waiting_) return;
   waiting_ = false;
-  if (!result.ok()) return fill_all(error_text(result.error(), slots_.writes()));
-  if (!is_tracked_) return fill(*result);
-  const bool goes_on = author_.has_write() && values_in(*result) < request_.commands().size();
-  const Result<Bytes> inner = reader_.result(*result, goes_on, author_.other_names());
-  // Its errors are worded for Redis' clients.
-  if (!inner) return fill_all(inner.error().message);
-  fill(*inner);
-}
-
-void Connection::fill(const Bytes& result) {
+  if (!result.ok()) return fill_all(error_text(result.error(), exchange_.writes()));
+  using Progress = kv::Exchange::Progress;
   google::protobuf::Arena arena;
   auto& response = *kv::Response::default_instance().New(&arena);
-  const bool parsed = response.ParseFromString(result);
+  const auto progress = exchange_.take(*result, shared_.host.wall_clock(), response);
+  if (!progress) return fill_all(progress.error().message);
   shared_.acl_log.add_all(request_, response, session_);
-  if (parsed && response.conflict()) {
+  if (*progress == Progress::kSenseless) return fill_all("ERR the service's answer makes no sense");
+  // Later commands must not get the time of a round that waits.
+  round_closed_ |= *progress == Progress::kAwaitsTime;
+  output_.reserve(output_.size() + result->size() + result->size() / 16);
+  fill(response);
+}
+
+// Takes the replies to the first commands of the round. The rest of it goes out next.
+void Connection::fill(const kv::Response& response) {
+  if (response.conflict()) {
     output_ += aborted_transaction(session_.protocol);
     return finish_round();
   }
-  const kv::Stop stop = response.stop();
-  // A graph has started. Nothing was executed, and the request goes out again in the other form.
-  if (parsed && stop == kv::STOP_NEEDS_TRACKING && !std::exchange(is_tracked_, true)) return;
-  const int most = stop == kv::STOP_NONE ? asked_ : asked_ - 1;
-  if (!parsed || (stop == kv::STOP_NONE && response.values().empty()) ||
-      response.values_size() > most) {
-    return fill_all("ERR the service's answer makes no sense");
-  }
-  timing_.note(response);
-  if (!is_ordered())
-    kv::update_time_replies(request_, shared_.clock.read(shared_.host.wall_clock()), response);
-  round_closed_ |= stop == kv::STOP_AWAITS_TIME;  // Later commands must not get the round's time.
-  if (pieces_) return take_piece(response);
-  if (stop == kv::STOP_NEEDS_ROOM) {
-    reservation_.was_too_small(response.needed_bytes(), !response.values().empty());
-  } else if (stop == kv::STOP_NONE) {
-    reservation_.was_enough(result.size(), asked_values_);
-  }
-  if (response.discarded()) {
-    // With a stop the transaction is sent again.
-    if (stop == kv::STOP_NONE) fill_all(error_of_discarded(response.values(0).error()));
-    return;
-  }
-  slots_.note_settings(response);
-  output_.reserve(output_.size() + result.size() + result.size() / 16);
-  fill(response.values());
-  if (stop == kv::STOP_NEEDS_SCAN) pieces_.emplace(*request_.commands(0).args().rbegin());
-}
-
-void Connection::take_piece(const kv::Response& response) {
-  if (response.values().empty()) return;
-  auto reply = pieces_->take(response.values(0));
-  if (!reply) return;
-  pieces_.reset();
-  google::protobuf::RepeatedPtrField<kv::Value> values;
-  values.Add(*std::move(reply));
-  fill(values);
-}
-
-// Takes the replies to the first commands of the round.
-void Connection::fill(const google::protobuf::RepeatedPtrField<kv::Value>& values) {
+  const auto& values = response.values();
+  // A transaction that is sent again may still fail, so not even the header of its reply is due.
+  if (values.empty() && (request_.atomic() || response.discarded())) return;
+  if (response.discarded()) return fill_all(error_of_discarded(values[0].error()));
   const int last = request_.commands_size() - 1;
   if (last < values.size() && pop_.falls_asleep(values[last])) slots_.withhold_last();
+  slots_.note_settings(response);
   slots_.fill(values);
-  if (slots_.empty()) return finish_round();
-  // The rest of the round goes out next, because a limit has ended this request.
-  request_.mutable_commands()->DeleteSubrange(0, values.size());
+  slots_.empty() ? finish_round() : exchange_.drop_answered();
 }
 
 // Ends the round with the same error for all that asked the service; a transaction has one answer.
@@ -574,13 +472,11 @@ void Connection::fill_all(std::string_view error) {
 }
 
 void Connection::finish_round() {
-  request_ = kv::Request();  // Clear() would keep the memory
-  pieces_.reset();
-  timing_.finish();
+  exchange_.reset();
   pop_.end_round();
   slots_.clear();
   round_cost_ = round_arguments_ = 0;
-  round_closed_ = is_tracked_ = false;
+  round_closed_ = false;
   author_ = {};
 }
 

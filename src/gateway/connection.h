@@ -8,31 +8,23 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "common/result.h"
 #include "gateway/backlog.h"
 #include "gateway/blocking_pop.h"
 #include "gateway/command_guard.h"
-#include "gateway/keys_in_pieces.h"
-#include "gateway/load.h"
 #include "gateway/reply_slots.h"
-#include "gateway/reservation.h"
 #include "gateway/round_author.h"
 #include "gateway/session.h"
 #include "gateway/subscriber.h"
 #include "gateway/users.h"
-#include "service/kv/request_timing.h"
+#include "service/exchange/exchange.h"
 
 namespace steward::gateway {
 
 class Connection {
  public:
-  struct Request {
-    bool update = false;  // to be ordered; else a query will do
-    Bytes payload;        // a kv::Request, within an audit::Request if there is accountability
-    Load load;
-    Duration pause{0};  // before it is sent, so that agreed time can catch up
+  struct Request : kv::Exchange::Attempt {
     std::optional<OrderedPop> pop = {};
     bool is_transaction = false;
   };
@@ -75,7 +67,7 @@ class Connection {
   // About the memory that it takes, with the payload of its request.
   std::size_t held_input() const;
   std::size_t held_replies() const {
-    return slots_.ready_bytes() + output_.size() + (pieces_ ? pieces_->held_bytes() : 0);
+    return slots_.ready_bytes() + output_.size() + exchange_.held_bytes();
   }
   bool within_command() const { return backlog_.parser().within_request(); }
   const Session& session() const { return session_; }
@@ -99,14 +91,11 @@ class Connection {
   void end_broken_input();
   void resume_pop();
   bool gather(std::size_t work);
-  bool is_ordered() const { return slots_.is_ordered(); }
   // A read of a regenerated state must fail once the graph has stopped, and not see the live one.
   bool tracks() const {
-    return is_tracked_ || shared_.accountability || session_.view != audit::VIEW_LIVE;
+    return exchange_.is_tracked() || shared_.accountability || session_.view != audit::VIEW_LIVE;
   }
   Request make_request(std::size_t values);
-  Request ask_next_piece();
-  void wrap(Request& out);
   bool fits_round(const ParsedCommand& next) const;
   void take(ParsedCommand parsed);
   bool must_wait(const ParsedCommand& parsed);
@@ -115,7 +104,6 @@ class Connection {
   void run_control(Control control);
   void exec();
   void run_queued();
-  void queue(ParsedCommand parsed);
   void run(ParsedCommand parsed);
   void run_own(kv::Command command);
   void run_on_store(const kv::CommandSpec& spec, kv::Command command);
@@ -132,14 +120,13 @@ class Connection {
   void reply_simple(const std::string& text) { slots_.add_ready("+" + text + "\r\n"); }
 
   void fill_all(std::string_view error);
-  void fill(const Bytes& result);
-  void fill(const google::protobuf::RepeatedPtrField<kv::Value>& values);
-  void take_piece(const kv::Response& response);
+  void fill(const kv::Response& response);
   void finish_round();
 
   Shared& shared_;
   Session session_;
-  Reader reader_{shared_.users};
+  RoundAuthor author_;
+  Reader reader_{shared_.users, author_};
   CommandGuard guard_{shared_, session_};
   Subscriber subscriber_{shared_, session_};
   BlockingPop pop_{shared_, session_};
@@ -148,22 +135,13 @@ class Connection {
   Bytes output_;
 
   // The round being put together or under way.
-  kv::Request request_;
-  ReplySlots slots_{request_, session_.watched, output_};
-  RoundAuthor author_;
-  bool is_tracked_ = false;  // Its requests are within an audit::Request.
+  kv::Exchange exchange_{kv::Exchange::Style::kGateway, shared_.clock, reader_};
+  kv::Request& request_ = exchange_.request();
+  ReplySlots slots_{exchange_, session_.watched, output_};
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;
-  bool round_closed_ = false;     // a transaction travels alone
-  int asked_ = 0;                 // the first commands of request_, which are under way
-  std::size_t asked_values_ = 0;  // replies to them that may be long
-  Reservation reservation_;
-  kv::RequestTiming timing_;
-  std::optional<KeysInPieces> pieces_;  // of the first command of request_
-  std::vector<ParsedCommand> to_run_;   // what is left of a transaction after EXEC, the next last
-  std::size_t to_run_cost_ = 0;
+  bool round_closed_ = false;  // a transaction travels alone
 
-  std::size_t queued_cost_ = 0;  // of session_.queued
   bool waiting_ = false;
   bool closing_ = false;
 };

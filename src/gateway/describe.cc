@@ -238,10 +238,11 @@ void run_help(Shared& /*shared*/, Session& /*session*/, const kv::Command& comma
 
 std::string describe_session(const Session& session, Instant now, std::size_t longest) {
   std::string flags = session.subscriptions() > 0 ? "P" : "";
-  if (session.in_transaction) flags += 'x';
+  if (session.transaction.is_open()) flags += 'x';
   if (session.is_blocked) flags += 'b';
-  const std::string multi =
-      session.in_transaction ? std::to_string(session.queued.size()) : std::string("-1");
+  const std::string multi = session.transaction.is_open()
+                                ? std::to_string(session.transaction.commands().size())
+                                : std::string("-1");
   return "id=" + std::to_string(session.id) + " addr=" + session.address +
          " laddr=" + session.local_address + " fd=-1 name=" + session.name.substr(0, longest) +
          " age=" + std::to_string((now - session.connected) / 1s) +

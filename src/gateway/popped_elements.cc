@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "service/access/rule_table.h"
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 
 namespace steward::gateway {
 namespace {
@@ -13,34 +13,25 @@ constexpr std::size_t kWordsPerReturn = 512;
 constexpr std::size_t kBytesPerReturn = 64 << 10;
 constexpr std::uint32_t kReturnResultBytes = 512;
 
-struct PopResult {
-  kv::Value reply;
-  std::optional<audit::Dependency> written;
-};
-
-// The result of a request with one command.
-Result<PopResult> unwrap_result(const Bytes& result, bool is_tracked) {
-  const auto outer = is_tracked ? audit::parse_response(result) : audit::Response();
-  if (!outer) return outer.error();
-  kv::Response response;
-  if (!response.ParseFromString(is_tracked ? outer->service() : result) ||
-      response.values().empty()) {
-    return Error{ErrorCode::kUnavailable, "the servers have postponed the request"};
-  }
-  if (response.values(0).has_error()) return bad_input(response.values(0).error());
-  return PopResult{std::move(*response.mutable_values(0)),
-                   outer->has_written() ? std::optional(outer->written()) : std::nullopt};
+Result<kv::Value> only_reply_in(const Bytes& result, const OrderedPop& pop) {
+  const Error postponed{ErrorCode::kUnavailable, "the servers have postponed the request"};
+  auto response = kv::response_in(result, pop.author.has_value(), postponed);
+  if (!response) return response.error();
+  if (response->values().empty()) return postponed;
+  if (response->values(0).has_error()) return bad_input(response->values(0).error());
+  return std::move(*response->mutable_values(0));
 }
 
 }  // namespace
 
 std::optional<PoppedElements> PoppedElements::in(const Bytes& result, const OrderedPop& pop) {
-  const auto unwrapped = unwrap_result(result, pop.author.has_value());
-  if (!unwrapped || unwrapped->reply.array().values().empty()) return std::nullopt;
-  const auto& parts = unwrapped->reply.array().values();
+  const auto reply = only_reply_in(result, pop);
+  if (!reply || reply->array().values().empty()) return std::nullopt;
+  const auto& parts = reply->array().values();
   PoppedElements popped;
   popped.pop_ = pop;
-  popped.source_ = unwrapped->written;
+  const auto outer = pop.author ? audit::parse_response(result) : audit::Response();
+  if (outer && outer->has_written()) popped.source_ = outer->written();
   popped.key_ = parts[0].bulk();
   popped.held_bytes_ = sizeof(PoppedElements) + popped.key_.size();
   for (int i = 1; i < parts.size(); ++i) popped.add_words(parts[i]);
@@ -86,18 +77,15 @@ Bytes PoppedElements::next_request() const {
   request.set_login(kv::key_only_login());
   request.set_returns_elements(true);
   request.set_reserved_bytes(kReturnResultBytes);
+  audit::Provenance reads;
+  if (source_) reads.note_read(source_->update(), source_->digest(), 0);
   // Servers accept both forms, whether or not a graph has started or stopped since the pop.
-  if (!pop_.author) return request.SerializeAsString();
-  audit::Request wrapped;
-  wrapped.set_service(request.SerializeAsString());
-  wrapped.set_user(*pop_.author);
-  if (source_) *wrapped.add_any_of()->add_all_of() = *source_;
-  return wrapped.SerializeAsString();
+  return kv::payload_of(request, {true, pop_.author.has_value(), pop_.author.value_or("")}, &reads);
 }
 
 Status PoppedElements::check_result(const Bytes& result) const {
-  const auto unwrapped = unwrap_result(result, pop_.author.has_value());
-  if (!unwrapped) return unwrapped.error();
+  const auto reply = only_reply_in(result, pop_);
+  if (!reply) return reply.error();
   return {};
 }
 

@@ -45,7 +45,8 @@ class PoppedElements {
   std::size_t start_of_piece() const;
 
   OrderedPop pop_;
-  std::optional<audit::Dependency> source_;  // the pop's place in the Accountability Graph
+  std::optional<audit::Dependency>
+      source_;  // A return rests on the pop, as if it had read that update.
   Bytes key_;
   std::vector<Bytes> words_;  // as in the reply, where a score follows its member
   std::size_t held_bytes_ = 0;

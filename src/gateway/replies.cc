@@ -3,10 +3,8 @@
 #include <utility>
 
 #include "gateway/config_commands.h"
-#include "service/audit/audit.pb.h"
 #include "service/kv/checked_command.h"
 #include "service/kv/reply.h"
-#include "wire/schema.h"
 
 namespace steward::gateway {
 
@@ -38,13 +36,6 @@ std::optional<kv::Value> version_error(const kv::CommandSpec& spec, const kv::Co
                            std::to_string(needed.number()) +
                            " on, and an operator raises the version with `steward rules --raise`");
   return error;
-}
-
-int values_in(const Bytes& result) {
-  audit::Response response;
-  if (!response.ParseFromString(result)) return 0;
-  return static_cast<int>(
-      wire::count_fields(response.service(), {kv::Response::kValuesFieldNumber}));
 }
 
 // Servers and rules that do not tell it have no limit.

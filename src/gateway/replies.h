@@ -19,9 +19,6 @@ std::string error_text(const Error& error, bool wrote);
 std::optional<kv::Value> version_error(const kv::CommandSpec& spec, const kv::Command& command,
                                        const kv::Value& reply);
 
-// How many commands an audit::Response answers.
-int values_in(const Bytes& result);
-
 // These add what only the cluster knows to the replies to CONFIG GET and INFO.
 kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memory>& memory,
                              const Bytes& keyspace_events);

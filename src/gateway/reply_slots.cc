@@ -6,8 +6,7 @@
 
 namespace steward::gateway {
 
-void ReplySlots::add(Slot slot, const kv::CommandSpec& spec) {
-  specs_.push_back(&spec);
+void ReplySlots::add(Slot slot) {
   ready_bytes_ += slot.text.size();
   slots_.push_back(std::move(slot));
 }
@@ -34,7 +33,6 @@ void ReplySlots::fill(const google::protobuf::RepeatedPtrField<kv::Value>& value
     if (!ready) ++used;
   }
   slots_.erase(slots_.begin(), slots_.begin() + static_cast<std::ptrdiff_t>(done));
-  specs_.erase(specs_.begin(), specs_.begin() + used);
 }
 
 void ReplySlots::fill_all(const kv::Value& error) {
@@ -45,7 +43,6 @@ void ReplySlots::fill_all(const kv::Value& error) {
 
 void ReplySlots::clear() {
   slots_ = std::vector<Slot>();  // This frees the memory.
-  specs_ = std::vector<const kv::CommandSpec*>();
   ready_bytes_ = 0;
 }
 
@@ -60,8 +57,8 @@ void ReplySlots::write(const Slot& slot, int command, const kv::Value& value) {
       return;
     case Slot::Kind::kWatch:
     case Slot::Kind::kService: {
-      const kv::Command& asked = request_.commands(command);
-      const auto too_old = version_error(spec_of(command), asked, value);
+      const kv::Command& asked = exchange_.request().commands(command);
+      const auto too_old = version_error(exchange_.spec_of(command), asked, value);
       const kv::Value& answer = too_old ? *too_old : value;
       if (slot.kind == Slot::Kind::kService) return write_value(answer, slot.protocol, output_);
       return write_value(watched_.take(asked, answer), slot.protocol, output_);

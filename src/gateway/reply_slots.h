@@ -9,7 +9,7 @@
 
 #include "gateway/resp.h"
 #include "gateway/watched_keys.h"
-#include "service/kv/command_spec.h"
+#include "service/exchange/exchange.h"
 
 namespace steward::gateway {
 
@@ -28,10 +28,10 @@ class ReplySlots {
   };
 
   // All three outlive it.
-  ReplySlots(const kv::Request& request, WatchedKeys& watched, Bytes& output)
-      : request_(request), watched_(watched), output_(output) {}
+  ReplySlots(const kv::Exchange& exchange, WatchedKeys& watched, Bytes& output)
+      : exchange_(exchange), watched_(watched), output_(output) {}
 
-  void add(Slot slot, const kv::CommandSpec& spec);
+  void add(Slot slot);
   void add_ready(Bytes text);
   void withhold_last() { slots_.back().kind = Slot::Kind::kWithheld; }
   void note_settings(const kv::Response& response);
@@ -39,12 +39,6 @@ class ReplySlots {
   void fill(const google::protobuf::RepeatedPtrField<kv::Value>& values);
   void fill_all(const kv::Value& error);
   void clear();
-
-  // These two describe the commands of the request that are still unanswered.
-  const kv::CommandSpec& spec_of(int command) const {
-    return *specs_.at(static_cast<std::size_t>(command));
-  }
-  bool writes() const { return std::ranges::any_of(specs_, &kv::CommandSpec::writes); }
 
   bool empty() const { return slots_.empty(); }
   std::size_t size() const { return slots_.size(); }
@@ -54,11 +48,10 @@ class ReplySlots {
  private:
   void write(const Slot& slot, int command, const kv::Value& value);
 
-  const kv::Request& request_;
+  const kv::Exchange& exchange_;
   WatchedKeys& watched_;
   Bytes& output_;
   std::vector<Slot> slots_;
-  std::vector<const kv::CommandSpec*> specs_;
   std::size_t ready_bytes_ = 0;
   std::optional<kv::Memory> memory_;  // These two are from the last response.
   Bytes keyspace_events_;

@@ -33,7 +33,7 @@ bool Scheduler::is_heavy(const User& user) const {
   return user.load.commands > kLightCommands || expected_bytes(user, newcomers_.seen) > kLightBytes;
 }
 
-void Scheduler::add(Id id, bool update, const Load& load, Duration now) {
+void Scheduler::add(Id id, bool update, const kv::Load& load, Duration now) {
   if (now - newcomers_.noted > kNewcomersAlikeFor) newcomers_ = {};
   User& user = users_[id];
   user.load = load;

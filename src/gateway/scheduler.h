@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "common/throttle.h"
-#include "gateway/load.h"
+#include "service/exchange/load.h"
 
 namespace steward::gateway {
 
@@ -32,7 +32,7 @@ class Scheduler {
   // Servers hold so many times kMaxBytes (wire/windows.h).
   void set_window_scale(std::size_t scale) { max_bytes_ = scale * kMaxBytes; }
 
-  void add(Id id, bool update, const Load& load, Duration now);
+  void add(Id id, bool update, const kv::Load& load, Duration now);
   // Whose request leaves now. After any other call it is asked until there is none, with one time.
   std::optional<Id> next(Duration now);
   // When next() is to be asked although nothing has happened.
@@ -70,13 +70,13 @@ class Scheduler {
     std::optional<std::size_t> value_bytes;  // of what it has read lately
     std::size_t used = 0;                    // the cost of its last requests
     Duration heavy_at = kLongAgo;            // when its last heavy request was answered
-    Load load;
+    kv::Load load;
     Room* waits_in = nullptr;
     Queue::iterator place;
   };
   struct Flight {
     Room* room;
-    Load load;
+    kv::Load load;
     std::size_t bytes;  // with its answer
     Duration left;
   };

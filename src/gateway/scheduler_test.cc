@@ -8,10 +8,10 @@
 namespace steward::gateway {
 namespace {
 
-constexpr Load kSmall{30, 1, 0};
-constexpr Load kOneRead{30, 1, 1};
-constexpr Load kMegabyte{1'000'000, 2, 0};
-constexpr Load kPipeline{20'000, 500, 0};
+constexpr kv::Load kSmall{30, 1, 0};
+constexpr kv::Load kOneRead{30, 1, 1};
+constexpr kv::Load kMegabyte{1'000'000, 2, 0};
+constexpr kv::Load kPipeline{20'000, 500, 0};
 
 std::size_t let_leave(Scheduler& scheduler, Duration now) {
   std::size_t count = 0;
@@ -94,7 +94,7 @@ TEST(Scheduler, AConnectionThatHasStoppedBeingHeavyIsProtectedAgain) {
 }
 
 // One request that has to leave at once.
-void ask_alone(Scheduler& scheduler, Scheduler::Id id, const Load& load, Duration takes,
+void ask_alone(Scheduler& scheduler, Scheduler::Id id, const kv::Load& load, Duration takes,
                Duration& now) {
   scheduler.add(id, false, load, now);
   ASSERT_EQ(scheduler.next(now), id);
@@ -120,7 +120,7 @@ TEST(Scheduler, ConnectionsThatMixSizesDoNotPauseEachOther) {
     const bool has_heavy = round % 2 == 0;
     for (Scheduler::Id id = 0; id < 10; ++id) {
       const bool heavy = round == 0 || (has_heavy && id == round / 2 % 10);
-      scheduler.add(id, true, heavy ? Load{10'000, 1, 0} : kSmall, now);
+      scheduler.add(id, true, heavy ? kv::Load{10'000, 1, 0} : kSmall, now);
     }
     ASSERT_EQ(let_leave(scheduler, now), 10U);
     const Duration end = now + (has_heavy ? 20ms : 1ms);
@@ -135,7 +135,7 @@ TEST(Scheduler, ConnectionsThatMixSizesDoNotPauseEachOther) {
 class Model {
  public:
   struct Kind {
-    Load load;
+    kv::Load load;
     Duration work;
     std::size_t answer = 5;
     Duration thinks{};

@@ -16,6 +16,7 @@
 #include "gateway/passwords.h"
 #include "gateway/permissions.h"
 #include "gateway/resp.h"
+#include "gateway/transaction.h"
 #include "gateway/users.h"
 #include "gateway/watched_keys.h"
 #include "net/occasional_log.h"
@@ -52,12 +53,10 @@ struct Session {
   std::string library_name;
   std::string library_version;
   std::string last_command;
-  bool in_transaction = false;
-  bool transaction_failed = false;
   bool is_blocked = false;              // It is among the KeyWaiters.
   audit::View view = audit::VIEW_LIVE;  // that SELECT chose
   bool lacks_database = false;          // A later SELECT was refused.
-  std::vector<ParsedCommand> queued;    // by MULTI
+  Transaction transaction;
   WatchedKeys watched;
   Instant connected{};
   Instant active{};

@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "service/audit/account.h"
+#include "service/kv/kv.pb.h"
 #include "wire/limits.h"
+#include "wire/schema.h"
 
 namespace steward::gateway {
 namespace {
@@ -65,40 +67,36 @@ void Reader::note(const audit::Response& source, const std::string& name) {
   }
 }
 
-Bytes Reader::request(Bytes payload, bool update, audit::View view, const std::string& name) {
-  user_ = user_called(name);
+void Reader::on_request(audit::Request& request, bool update) {
+  user_ = user_called(request.user());
   was_apart_ |= user_ == nullptr;
-  audit::Request request;
-  request.set_service(std::move(payload));
-  request.set_view(view);
-  request.set_user(user_ ? name : Bytes(audit::kApartUser));
+  if (!user_) request.set_user(Bytes(audit::kApartUser));
   if (update) own_.name_in(request, user_.get());
-  named_ = user_ ? user_->now() : 0;
-  return request.SerializeAsString();
 }
 
-Result<Bytes> Reader::result(BytesView encoded, bool goes_on, const std::set<std::string>& others) {
+void Reader::on_response(audit::Response& response, Moment named, std::size_t commands) {
   const std::shared_ptr<audit::Provenance> user = std::exchange(user_, nullptr);
-  Result<audit::Response> response = audit::parse_response(encoded);
-  if (!response) return response.error();
-  const bool wrote = response->has_written();
+  // The rest of a round rests on the same reads as its first part.
+  const bool goes_on =
+      author_.has_write() &&
+      wire::count_fields(response.service(), {kv::Response::kValuesFieldNumber}) < commands;
+  const bool wrote = response.has_written();
   const std::uint64_t dropped = own_.dropped() + (user ? user->dropped() : 0);
   // Who is apart is one of many to the servers: what he has seen goes from write to write.
-  if (wrote && !user && !own_.empty()) *response->add_read() = response->written();
+  if (wrote && !user && !own_.empty()) *response.add_read() = response.written();
   if (wrote && !goes_on) own_.forget();
-  own_.note(*response);
-  if (user && wrote) user->forget(named_);
-  for (const std::string& name : others) {
-    if (const auto other = user_called(name)) other->note(*response);
+  own_.note(response);
+  if (user && wrote) user->forget(named);
+  for (const std::string& name : author_.other_names()) {
+    if (const auto other = user_called(name)) other->note(response);
   }
   // Its own write is one of its user's, of which servers know.
-  const auto& read = response->read();
-  if (wrote && !read.empty() && read.rbegin()->update() == response->written().update()) {
-    response->mutable_read()->RemoveLast();
+  const auto& read = response.read();
+  if (wrote && !read.empty() && read.rbegin()->update() == response.written().update()) {
+    response.mutable_read()->RemoveLast();
   }
-  if (user) user->note(*response);
+  if (user) user->note(response);
   users_.dropped += own_.dropped() + (user ? user->dropped() : 0) - dropped;
-  return std::move(*response->mutable_service());
 }
 
 }  // namespace steward::gateway

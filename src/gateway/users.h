@@ -5,9 +5,9 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 
+#include "gateway/round_author.h"
 #include "service/audit/provenance.h"
 
 namespace steward::gateway {
@@ -31,14 +31,11 @@ class Users {
 };
 
 // One connection's part: one request at a time.
-class Reader {
+class Reader final : public audit::ReadTracker {
  public:
-  explicit Reader(Users& users) : users_(users) {}
+  Reader(Users& users, const RoundAuthor& author) : users_(users), author_(author) {}
 
-  // As those of Provenance. `goes_on`: it was a first part, and the next one rests on the same.
-  Bytes request(Bytes payload, bool update, audit::View view, const std::string& name);
-  // `others`: further names that the connection had within a transaction.
-  Result<Bytes> result(BytesView encoded, bool goes_on, const std::set<std::string>& others);
+  Moment now() const override { return user_ ? user_->now() : 0; }
 
   // The connection has received a message with this source, which counts as a read.
   void note(const audit::Response& source, const std::string& name);
@@ -47,14 +44,16 @@ class Reader {
   std::size_t size() const { return own_.size(); }
 
  private:
+  void on_request(audit::Request& request, bool update) override;
+  void on_response(audit::Response& response, Moment named, std::size_t commands) override;
   std::shared_ptr<audit::Provenance> user_called(const std::string& name);  // null: he is apart
 
   Users& users_;
+  const RoundAuthor& author_;
   bool was_apart_ = false;
   audit::Provenance own_;
   // Of the request under way. Null: it is nobody else's.
   std::shared_ptr<audit::Provenance> user_;
-  audit::Provenance::Moment named_ = 0;
 };
 
 }  // namespace steward::gateway

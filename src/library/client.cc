@@ -15,14 +15,8 @@
 #include "gateway/resp.h"
 #include "library/watches.h"
 #include "process/backend.h"
-#include "service/access/rule_table.h"
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/command_table.h"
-#include "service/kv/reply.h"
-#include "service/kv/request_runner.h"
-#include "service/kv/request_timing.h"
-#include "service/kv/sender_clock.h"
-#include "wire/limits.h"
 
 namespace steward {
 namespace {
@@ -56,14 +50,6 @@ Result<CommandReply> decode_reply(const kv::Response& response) {
   }
   if (response.values(0).has_error()) return bad_input(response.values(0).error());
   return reply_of(response.values(0));
-}
-
-// Without a reservation, a spent budget comes as an error. A script could return the same text, but
-// scripts always keep their reservation.
-kv::Stop stop_of(const kv::Request& request, const kv::Response& response) {
-  const bool is_spent = request.reserved_bytes() == 0 && response.values_size() == 1 &&
-                        response.values(0).error() == kv::kTooMuchWork;
-  return is_spent ? kv::STOP_BUDGET_SPENT : response.stop();
 }
 
 crypto::Unlock unlock_with(const std::string& file) {
@@ -139,14 +125,12 @@ class Client::Impl {
   }
 
   void command(std::vector<Bytes> words, Done<CommandReply> done) {
-    const auto pending = std::make_shared<PendingCommand>(context_, std::move(done));
-    pending->request.set_login(kv::key_only_login());
-    // Servers name their reason to stop only if a request has a reservation.
-    pending->request.set_reserved_bytes(limits::kMaxResultBytes);
-    kv::Command& command = *pending->request.add_commands();
+    kv::Command command;
     for (Bytes& word : words) command.add_args(std::move(word));
-    if (const kv::CheckedCommand checked = kv::check(command); !checked.is_valid())
-      return pending->done(bad_input(checked.error()));
+    const kv::CheckedCommand checked = kv::check(command);
+    if (!checked.is_valid()) return done(bad_input(checked.error()));
+    const auto pending = std::make_shared<PendingCommand>(*this, std::move(done));
+    pending->exchange.add(checked.spec(), std::move(command));
     attempt(pending);
   }
 
@@ -155,68 +139,50 @@ class Client::Impl {
  private:
   // A command that may have to be repeated because servers stop before it.
   struct PendingCommand {
-    PendingCommand(boost::asio::io_context& context, Done<CommandReply> then)
-        : timer(context), done(std::move(then)) {}
-    kv::Request request;
-    kv::RequestTiming timing;
+    PendingCommand(Impl& client, Done<CommandReply> then)
+        : exchange(kv::Exchange::Style::kLibrary, client.clock_, client.provenance_),
+          timer(client.context_),
+          done(std::move(then)) {}
+    kv::Exchange exchange;
     boost::asio::steady_timer timer;
     Done<CommandReply> done;
     std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
-    bool is_tracked = false;  // The request is within an audit::Request.
   };
 
   void attempt(const std::shared_ptr<PendingCommand>& pending) {
-    const Duration pause = pending->timing.stamp(pending->request, 1, clock_, wall_clock());
-    if (pause == 0ms) return send(pending);
+    const kv::Route route{pending->exchange.writes(), backend_->keeps_graph().value_or(false)};
+    kv::Exchange::Attempt next = pending->exchange.next(route, wall_clock());
+    if (next.pause == 0ms) return send(pending, std::move(next));
     ++open_;
-    pending->timer.expires_after(pause);
-    pending->timer.async_wait([this, pending](const boost::system::error_code& /*never*/) {
-      send(pending);
+    pending->timer.expires_after(next.pause);
+    pending->timer.async_wait([this, pending, next](const boost::system::error_code& /*never*/) {
+      send(pending, next);
       --open_;
     });
   }
 
-  void send(const std::shared_ptr<PendingCommand>& pending) {
-    const bool update = kv::find_command(pending->request.commands(0).args(0))->writes();
-    pending->is_tracked |= backend_->keeps_graph().value_or(false);
-    pending->request.set_can_track(!pending->is_tracked);
-    Bytes payload = pending->request.SerializeAsString();
-    if (pending->is_tracked) payload = provenance_.request(std::move(payload), update);
-    ask(update, std::move(payload),
-        [this, pending, named = provenance_.now()](Result<Bytes> result) {
-          if (result && pending->is_tracked) result = provenance_.result(*result, named);
-          result ? take(pending, *result) : pending->done(result.error());
-        });
+  void send(const std::shared_ptr<PendingCommand>& pending, kv::Exchange::Attempt next) {
+    ask(next.update, std::move(next.payload), [this, pending](const Result<Bytes>& result) {
+      result ? take(pending, *result) : pending->done(result.error());
+    });
   }
 
   void take(const std::shared_ptr<PendingCommand>& pending, const Bytes& result) {
+    using Progress = kv::Exchange::Progress;
     kv::Response response;
-    if (!response.ParseFromString(result)) response.Clear();
-    static_assert(kv::Stop_MAX == kv::STOP_NEEDS_TRACKING, "each reason to stop needs a case here");
-    switch (static_cast<int>(stop_of(pending->request, response))) {
-      case kv::STOP_NEEDS_ROOM:  // The request has reserved the largest result already.
-        return pending->done(bad_input(std::string(kv::kReplyTooLarge)));
-      case kv::STOP_BUDGET_SPENT:  // The next batch has a new budget.
-        if (std::chrono::steady_clock::now() - pending->begun < deadline_) return send(pending);
-        return pending->done(
-            Error{ErrorCode::kUnavailable,
-                  "nothing was done, because other requests of this client's key used up its "
-                  "budget of work until the deadline: send fewer at once, or use another key"});
-      case kv::STOP_NEEDS_SCAN:  // Unlike a series of SCANs, an unreserved KEYS shows one state.
-        if (pending->request.reserved_bytes() == 0) break;
-        pending->request.clear_reserved_bytes();
-        return send(pending);
-      case kv::STOP_AWAITS_TIME:
-        pending->timing.note(response);
-        if (!pending->timing.has_given_up()) return attempt(pending);
-        return pending->done(Error{ErrorCode::kUnavailable, pending->timing.why("client")});
-      case kv::STOP_NEEDS_TRACKING:
-        if (std::exchange(pending->is_tracked, true)) break;
-        return send(pending);
-      default:
-        break;
+    const auto progress = pending->exchange.take(result, wall_clock(), response);
+    if (!progress) return pending->done(progress.error());
+    if (*progress == Progress::kSenseless) return pending->done(decode_reply({}));
+    if (*progress == Progress::kDone) return pending->done(decode_reply(response));
+    if (const kv::RequestTiming& timing = pending->exchange.timing(); timing.has_given_up()) {
+      return pending->done(Error{ErrorCode::kUnavailable, timing.why("client")});
     }
-    pending->done(decode_reply(response));
+    const bool is_late = std::chrono::steady_clock::now() - pending->begun >= deadline_;
+    if (*progress != Progress::kAwaitsBudget || !is_late) return attempt(pending);
+    pending->done(
+        Error{ErrorCode::kUnavailable,
+              "nothing was done, because other requests of this client's key used up its "
+              "budget of work until the deadline: send fewer at once, or use another key"});
   }
 
   boost::asio::io_context context_{1};

@@ -20,6 +20,7 @@ steward_library(service
     messages/message_log.cc messages/publisher.cc messages/topic_index.cc messages/wild_parts.cc
     audit/member_writers.cc kv/long_float.cc kv/member_footprint.cc kv/scan_options.cc
     ${collections}
+    exchange/exchange.cc exchange/keys_in_pieces.cc exchange/load.cc
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
   HEADERS wire JOINED)
 # Its header takes long to compile.
@@ -38,6 +39,7 @@ steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test
 steward_test(guarded_store
   SOURCES access/permit_test.cc audit/live_store_test.cc messages/broker_test.cc
     messages/wild_parts_test.cc kv/checked_command_test.cc kv/store_parts_test.cc
+    exchange/exchange_test.cc
     audit/member_writers_test.cc collections/collection_call_test.cc collections/ordered_tree_test.cc
   DEPS steward_service HEADERS wire JOINED)
 steward_test(script_room SOURCES kv/script_room_test.cc DEPS steward_service HEADERS wire

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "gateway/connection.h"
+#include "gateway/testing/idle_host.h"
 #include "service/audit/audited_service.h"
 #include "service/kv/command_table.h"
 #include "service/kv/footprint.h"
@@ -88,7 +89,7 @@ inline std::string history_of(const Store& store, const Bytes& payload, const By
 // Sends the commands at once to a new connection. Returns its requests, and then its output.
 inline std::pair<std::string, Bytes> converse(StateMachine& service, const Case& commands,
                                               bool has_graph, const kv::RuleSet& rules = {}) {
-  gateway::Shared shared;
+  gateway::Shared shared(gateway::idle_host());
   shared.accountability = has_graph;
   shared.permissions.table = kv::RuleTable(rules);
   gateway::Connection connection(shared, "client", "gateway");

@@ -1,11 +1,9 @@
 #include "cli/client/own_rule.h"
 
-#include <utility>
-
 #include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
 #include "service/access/rule_table.h"
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::cli {
@@ -14,17 +12,16 @@ Result<OwnRule> OwnRule::ask(const Query& query, bool accountability) {
   kv::Request request;
   request.set_login(kv::key_only_login());
   request.set_rules_order("");
-  audit::Provenance provenance;
-  Bytes payload = request.SerializeAsString();
-  if (accountability) payload = provenance.request(std::move(payload), false);
-  Result<Bytes> result = query(payload);
-  if (result && accountability) result = provenance.result(*result);
-  if (!result) return Error{result.error().code, presentable(result.error().message)};
-  kv::Response response;
+  const Error untold{ErrorCode::kUnavailable,
+                     "the servers have not told this key's rule: try again"};
+  const kv::Route route{.is_ordered = false, .is_tracked = accountability};
+  const auto response =
+      kv::response_in(query(kv::payload_of(request, route)), accountability, untold);
+  if (!response) return Error{response.error().code, presentable(response.error().message)};
   kv::RuleSet rules;
-  if (!response.ParseFromString(*result) || !rules.ParseFromString(response.rules()) ||
-      response.stop() != kv::STOP_NONE || !response.values().empty()) {
-    return Error{ErrorCode::kUnavailable, "the servers have not told this key's rule: try again"};
+  if (!rules.ParseFromString(response->rules()) || response->stop() != kv::STOP_NONE ||
+      !response->values().empty()) {
+    return untold;
   }
   OwnRule own;
   own.version_ = rules.version();

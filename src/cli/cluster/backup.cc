@@ -29,7 +29,7 @@
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "service/access/rule_table.h"
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::cli {
@@ -116,15 +116,10 @@ class Backup {
   // The response has at least one value.
   Result<kv::Response> ask(kv::Request request, bool ordered) {
     request.set_login(kv::key_only_login());
-    audit::Provenance provenance;  // what rests on a backup is for people to say
-    Bytes payload = request.SerializeAsString();
-    if (accountability_) payload = provenance.request(std::move(payload), ordered);
-    Result<Bytes> result = source_(payload, ordered);
-    if (result.ok() && accountability_) result = provenance.result(*result);
-    if (!result) return Error{result.error().code, presentable(result.error().message)};
-    kv::Response response;
-    if (!response.ParseFromString(*result) || response.values_size() == 0 ||
-        response.values_size() > request.commands_size()) {
+    const Bytes payload = kv::payload_of(request, {ordered, accountability_});
+    auto response = kv::response_in(source_(payload, ordered), accountability_);
+    if (!response) return Error{response.error().code, presentable(response.error().message)};
+    if (response->values().empty() || response->values_size() > request.commands_size()) {
       return senseless_answer();
     }
     return response;

@@ -24,22 +24,31 @@ Result<Response> parse_response(BytesView encoded) {
   return response;
 }
 
-Bytes Provenance::request(Bytes payload, bool update, View view, BytesView user) const {
+Bytes ReadTracker::request(Bytes payload, bool update, View view, BytesView user) {
   Request request;
   request.set_service(std::move(payload));
   request.set_view(view);
   request.set_user(Bytes(user));
-  if (update) name_in(request);
+  on_request(request, update);
   return request.SerializeAsString();
 }
 
-Result<Bytes> Provenance::result(BytesView encoded, std::optional<Moment> named) {
+Result<Bytes> ReadTracker::result(BytesView encoded, std::optional<Moment> named,
+                                  std::size_t commands) {
   Result<Response> response = parse_response(encoded);
   if (!response) return response.error();
-  // What came with the answer to a write was read after it.
-  if (response->has_written()) forget(named.value_or(now_));
-  note(*response);
+  on_response(*response, named.value_or(now()), commands);
   return std::move(*response->mutable_service());
+}
+
+void Provenance::on_request(Request& request, bool update) {
+  if (update) name_in(request);
+}
+
+void Provenance::on_response(Response& response, Moment named, std::size_t /*commands*/) {
+  // What came with the answer to a write was read after it.
+  if (response.has_written()) forget(named);
+  note(response);
 }
 
 void Provenance::forget(Moment named) {

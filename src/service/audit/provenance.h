@@ -16,23 +16,32 @@ namespace steward::audit {
 // An error's text is one for Redis clients.
 Result<Response> parse_response(BytesView encoded);
 
-class Provenance {
+// It wraps requests for the graph and unwraps their results. A subclass remembers what was read.
+class ReadTracker {
  public:
   using Moment = std::uint64_t;
 
-  // Of a payload for the service, which is an update or a query. `user`: on whose behalf, where the
-  // client has several.
-  Bytes request(Bytes payload, bool update, View view = VIEW_LIVE, BytesView user = {}) const;
+  virtual ~ReadTracker() = default;
+  virtual Moment now() const = 0;
 
-  // The service's result, and takes note of who wrote it. `named`: now() when the request was made,
-  // where others were answered since.
-  Result<Bytes> result(BytesView response, std::optional<Moment> named = std::nullopt);
+  // `user` says on whose behalf the payload is sent, where the client has several users.
+  Bytes request(Bytes payload, bool update, View view = VIEW_LIVE, BytesView user = {});
+  // Returns the service's result. `named` is now() just after the request was made, and matters if
+  // others were answered since. `commands` counts those that wait for a reply, sent or not.
+  Result<Bytes> result(BytesView encoded, std::optional<Moment> named = std::nullopt,
+                       std::size_t commands = 0);
 
-  // --- the steps of these two
+ private:
+  virtual void on_request(Request& request, bool update) = 0;
+  virtual void on_response(Response& response, Moment named, std::size_t commands) = 0;
+};
 
-  Moment now() const { return now_; }
+class Provenance final : public ReadTracker {
+ public:
+  Moment now() const override { return now_; }
   void forget(Moment named);  // once the write that was made then is in the graph
   void note(const Response& response);
+  void note_read(std::uint64_t update, std::uint64_t digest, std::uint64_t adoptions);
   // Names what has been read, also by `other`, in an update that names nothing yet.
   void name_in(Request& update, const Provenance* other = nullptr) const;
 
@@ -67,7 +76,8 @@ class Provenance {
   using Choice = std::map<std::uint64_t, std::uint64_t>;
   using Choices = std::map<Choice, Read>;  // whose digests are unused
 
-  void note_read(std::uint64_t update, std::uint64_t digest, std::uint64_t adoptions);
+  void on_request(Request& request, bool update) override;
+  void on_response(Response& response, Moment named, std::size_t commands) override;
   void note_choice(const Response& response);
   void name_reads_in(Request& update) const;
   static void name_choices_in(Request& update, const Choices& choices);

@@ -9,6 +9,7 @@
 #include "common/time.h"
 #include "service/access/permit.h"
 #include "service/kv/checked_command.h"
+#include "service/kv/reply.h"
 
 namespace steward::kv {
 
@@ -32,19 +33,6 @@ struct Setting {
   const Broker* broker = nullptr;
   Publisher* publisher = nullptr;                         // only in an update that is not a replay
   std::span<const std::uint64_t> earlier_receivers = {};  // A replay's PUBLISH returns these.
-};
-
-// Unlike the errors that Redis also has, these can end a request, or undo a transaction or a
-// script.
-enum class Limit : std::uint8_t {
-  kOutOfMemory,
-  kPageFull,
-  kStillMoving,
-  kValueTooLarge,
-  kPatternTooLarge,
-  kReplyTooLarge,
-  kSearchTooLong,
-  kTooManyMembers
 };
 
 // One command to run and the bytes its reply may have. A handler whose reply could grow without

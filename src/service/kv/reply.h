@@ -20,6 +20,19 @@ void set_bulk_or_null(Value& reply, const std::string* value);
 // Decimal exactly as Redis writes it: no blanks, plus sign, leading zeros or "-0".
 std::optional<std::int64_t> parse_integer(std::string_view text);
 
+// Unlike the errors that Redis also has, these can end a request, or undo a transaction or a
+// script. They precede their texts, because g++ would otherwise warn that they shadow them.
+enum class Limit : std::uint8_t {
+  kOutOfMemory,
+  kPageFull,
+  kStillMoving,
+  kValueTooLarge,
+  kPatternTooLarge,
+  kReplyTooLarge,
+  kSearchTooLong,
+  kTooManyMembers
+};
+
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";
 inline constexpr std::string_view kNotAnInteger = "ERR value is not an integer or out of range";
 inline constexpr std::string_view kKeyTooLarge = "ERR key exceeds 1024 bytes";

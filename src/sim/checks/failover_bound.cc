@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/kv.pb.h"
 #include "sim/checks/liveness.h"
 #include "sim/exemptions.h"
@@ -175,10 +175,8 @@ void begin_small_write(World& world, SiteId site, SiteClients::Done done) {
   command.add_args("SET");
   command.add_args("failover");
   command.add_args(fmt::format("{}.{}", site, world.now().count()));
-  Bytes payload = request.SerializeAsString();
-  if (world.chain().current().config.accountability.enabled) {
-    payload = audit::Provenance().request(std::move(payload), true, audit::VIEW_LIVE, "failover");
-  }
+  const bool has_graph = world.chain().current().config.accountability.enabled;
+  Bytes payload = kv::payload_of(request, {.is_tracked = has_graph, .user = "failover"});
   world.clients(site).submit(std::move(payload), std::move(done));
 }
 

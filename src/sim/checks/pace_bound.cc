@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/kv.pb.h"
 #include "sim/attacks/attacks_pace.h"
 #include "sim/checks/liveness.h"
@@ -110,8 +110,8 @@ class UpdateStreams : public std::enable_shared_from_this<UpdateStreams> {
     command.add_args("SET");
     command.add_args("pace");
     command.add_args(std::to_string(++sent_));
-    if (!world_.config().accountability.enabled) return request.SerializeAsString();
-    return audit::Provenance().request(request.SerializeAsString(), true, audit::VIEW_LIVE, "pace");
+    return kv::payload_of(request,
+                          {.is_tracked = world_.config().accountability.enabled, .user = "pace"});
   }
 
   void count(Stream stream, Duration sent) {

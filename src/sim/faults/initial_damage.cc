@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/probe.h"
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/kv.pb.h"
 #include "sim/checks/liveness.h"
 #include "sim/faults/bit_rot.h"
@@ -29,8 +29,7 @@ void submit_for_each_victim(World& world, const Bytes& name, const Bytes& value)
     command.add_args(Bytes(kVictimPrefix) + std::to_string(i));
     if (!value.empty()) command.add_args(value);
   }
-  Bytes payload = request.SerializeAsString();
-  if (world.config().accountability.enabled) payload = audit::Provenance().request(payload, true);
+  Bytes payload = kv::payload_of(request, {.is_tracked = world.config().accountability.enabled});
   SiteId site = 0;
   while (world.corruption().is_byzantine(site)) ++site;
   world.clients(site).submit(std::move(payload), [](const Result<Bytes>& /*result*/) {});

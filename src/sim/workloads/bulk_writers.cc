@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/kv.pb.h"
 
 namespace steward::sim {
@@ -59,8 +59,8 @@ Bytes BulkWriters::next_payload(std::size_t values, std::size_t value_bytes, std
     value.resize(value_bytes, '.');
     command.add_args(std::move(value));
   }
-  if (!world_.config().accountability.enabled) return request.SerializeAsString();
-  return audit::Provenance().request(request.SerializeAsString(), true, audit::VIEW_LIVE, "bulk");
+  return kv::payload_of(request,
+                        {.is_tracked = world_.config().accountability.enabled, .user = "bulk"});
 }
 
 }  // namespace steward::sim

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 
 namespace steward::sim {
 
@@ -16,18 +16,12 @@ void CollectionSite::send(const std::vector<CommandWords>& commands, Form form,
   }
   request.set_atomic(form == Form::kTransaction);
   request.set_client_time_ms(env.clocks.skewed(0, env.events.now()));
-  Bytes payload = request.SerializeAsString();
   const bool is_tracked = env.config.accountability.enabled || clients.epoch() > 0;
-  if (is_tracked)
-    payload =
-        audit::Provenance().request(payload, form != Form::kQuery, audit::VIEW_LIVE, "collections");
+  Bytes payload = kv::payload_of(request, {form != Form::kQuery, is_tracked, "collections"});
   const auto done = [is_tracked, tell = std::move(answered)](const client::Completion& completion) {
-    Result<Bytes> result = completion.result;
-    if (result && is_tracked) result = audit::Provenance().result(*result);
-    kv::Response response;
-    const bool has_reply =
-        result && response.ParseFromString(*result) && !response.values().empty();
-    tell(has_reply ? std::optional(response.values(0)) : std::nullopt);
+    const auto response = kv::response_in(completion.result, is_tracked);
+    const bool has_reply = response && !response->values().empty();
+    tell(has_reply ? std::optional(response->values(0)) : std::nullopt);
   };
   form == Form::kQuery ? clients.read(std::move(payload), env.checker.agreed(), done)
                        : clients.order(std::move(payload), done);

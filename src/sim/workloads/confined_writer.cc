@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "service/access/access_rule.h"
+#include "service/exchange/exchange.h"
 #include "service/messages/message_log.h"
 
 namespace steward::sim {
@@ -151,8 +152,7 @@ kv::Request ConfinedWriter::draw_rule_change() {
 
 void ConfinedWriter::submit(const kv::Request& request) {
   const bool is_tracked = site_.env.config.accountability.enabled;
-  Bytes payload = request.SerializeAsString();
-  if (is_tracked) payload = provenance_.request(payload, true, audit::VIEW_LIVE, "confined");
+  Bytes payload = kv::payload_of(request, {true, is_tracked, "confined"}, &provenance_);
   const std::size_t version = site_.order.version();
   site_.clients.order(std::move(payload), [=, this](const client::Completion& done) {
     pause();

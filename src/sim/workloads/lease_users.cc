@@ -5,6 +5,11 @@
 #include <utility>
 #include <vector>
 
+#include "common/probe.h"
+#include "service/kv/command_table.h"
+#include "service/kv/request_runner.h"
+#include "wire/pack.h"
+
 namespace steward::sim {
 namespace {
 
@@ -43,13 +48,15 @@ void LeaseUsers::take(User& user) {
     order.mutable_allow()->set_all(true);
     kv::Request request;
     request.set_script_order(order.SerializeAsString());
-    return submit(user, request);
+    return user.clients.submit(kv::payload_of(request, route_of(true)),
+                               [this, &user](const Result<Bytes>& /*result*/) { pause(user); });
   }
   user.lease = "lease" + std::to_string(random_.below(kLeases));
   user.token = std::to_string(++tokens_);
   user.time_to_live = 100ms * (2 + random_.below(20));
   user.clock_error = random_.below(6) == 0 ? random_.below(1000) : 0;
   user.heeds_own_time = env_.checker.rules().has(Feature::kOwnTime);
+  user.reserves = tokens_ % 3 != 0;
   if (random_.below(8) == 0) return run_large_script(user);
   if (random_.below(8) == 0) return overtake_own_request(user);
   const Bytes ttl = std::to_string(user.time_to_live / 1ms);
@@ -66,8 +73,28 @@ void LeaseUsers::take(User& user) {
 
 // The greedy script would free a lease that somebody holds, if it were not undone.
 void LeaseUsers::run_large_script(User& user) {
+  if (!has_burst_ && user.reserves) return follow_greedy_script(user);
   const char* script = std::exchange(has_burst_, false) ? kBurstScript : kGreedyScript;
   submit(user, request_of({{"EVAL", script, "1", user.lease, user.token}}));
+}
+
+// The library packs the scripts of two threads. The first leaves the second no budget in its batch.
+void LeaseUsers::follow_greedy_script(User& user) {
+  const auto answered = [this, &user](const kv::Response& response, Duration /*sent*/) {
+    if (response.values(0).error() == kv::kTooMuchWork) {
+      env_.checker.violation("scripts: a short one failed because of the work of another");
+    }
+    pause(user);
+  };
+  const auto greedy =
+      prepare(user, request_of({{"EVAL", kGreedyScript, "1", user.lease, user.token}}), {});
+  const auto modest = prepare(user, request_of({{"EVAL", "return 1", "0", user.token}}), answered);
+  const auto done = [this, modest](const Result<Bytes>& result) {
+    const auto parts = result ? wire::parts_of(*result) : std::vector<BytesView>();
+    parts.size() == 2 ? receive(modest, Bytes(parts[1])) : pause(modest->user);
+  };
+  user.clients.submit(wire::pack_of({greedy->attempt.payload, modest->attempt.payload}), done,
+                      /*packed=*/true);
 }
 
 // As soon as its clock has reached the deadline, the user reads, extends or releases its lease.
@@ -87,9 +114,8 @@ void LeaseUsers::return_too_late(User& user) {
         {"DELIFEQ", user.lease, user.token},
         {"EVAL", kExtendScript, "1", user.lease, user.token, "1000"}};
     const std::uint64_t choice = random_.below(commands.size());
-    const auto exchange = prepare(user, request_of({commands[choice]}), answered);
-    exchange->is_ordered = choice > 0 || random_.below(2) == 0;
-    send(exchange);
+    const bool is_ordered = choice > 0 || random_.below(2) == 0;
+    send(prepare(user, request_of({commands[choice]}), answered, is_ordered));
   });
 }
 
@@ -121,9 +147,7 @@ void LeaseUsers::overtake_own_request(User& user) {
         release(response.values(0).integer());
       });
     }
-    const auto query = prepare(user, request_of({{"TIME"}}), store);
-    query->is_ordered = false;
-    send(query);
+    send(prepare(user, request_of({{"TIME"}}), store, /*is_ordered=*/false));
   });
 }
 
@@ -192,49 +216,51 @@ UnixMs LeaseUsers::wall_clock_of(const User& user) const {
   return env_.clocks.skewed(kFirstUserClock + user.number, env_.events.now()) + user.clock_error;
 }
 
-void LeaseUsers::submit(User& user, kv::Request request, Answered answered) {
-  send(prepare(user, std::move(request), std::move(answered)));
+kv::Route LeaseUsers::route_of(bool is_ordered) const {
+  return {is_ordered, env_.config.accountability.enabled, "leases"};
 }
 
-std::shared_ptr<LeaseUsers::Exchange> LeaseUsers::prepare(User& user, kv::Request request,
-                                                          Answered answered) {
-  auto exchange = std::make_shared<Exchange>(
-      Exchange{user, std::move(request), std::move(answered), env_.events.now()});
-  stamp(*exchange);
-  return exchange;
+void LeaseUsers::submit(User& user, const kv::Request& request, Answered answered) {
+  send(prepare(user, request, std::move(answered)));
 }
 
-Duration LeaseUsers::stamp(Exchange& exchange) {
-  return exchange.timing.stamp(exchange.request, exchange.request.commands_size(),
-                               exchange.user.clock, wall_clock_of(exchange.user));
+std::shared_ptr<LeaseUsers::Call> LeaseUsers::prepare(User& user, const kv::Request& request,
+                                                      Answered answered, bool is_ordered) {
+  auto call = std::make_shared<Call>(
+      Call{user, std::move(answered), env_.events.now(), route_of(is_ordered)});
+  kv::Exchange& exchange = call->exchange;
+  for (const kv::Command& one : request.commands()) exchange.add(kv::check(one).spec(), one);
+  exchange.request().set_atomic(request.atomic());
+  *exchange.request().mutable_watches() = request.watches();
+  if (!user.reserves) exchange.request().clear_reserved_bytes();
+  call->attempt = exchange.next(call->route, wall_clock_of(user));
+  return call;
 }
 
-void LeaseUsers::send(const std::shared_ptr<Exchange>& exchange) {
-  User& user = exchange->user;
-  if (!user.clients.are_asking()) return pause(user);
-  Bytes payload = exchange->request.SerializeAsString();
-  if (env_.config.accountability.enabled) {
-    payload = user.provenance.request(payload, exchange->is_ordered, audit::VIEW_LIVE, "leases");
-  }
-  const auto done = [this, exchange](const Result<Bytes>& result) { receive(exchange, result); };
-  exchange->is_ordered ? user.clients.submit(std::move(payload), done)
-                       : user.clients.query(std::move(payload), done);
+void LeaseUsers::send(const std::shared_ptr<Call>& call) {
+  SiteClients& clients = call->user.clients;
+  if (!clients.are_asking()) return pause(call->user);
+  const auto done = [this, call](const Result<Bytes>& result) { receive(call, result); };
+  call->attempt.update ? clients.submit(call->attempt.payload, done)
+                       : clients.query(call->attempt.payload, done);
 }
 
-// Only the first command of these requests can stop, so the whole request is repeated.
-void LeaseUsers::receive(const std::shared_ptr<Exchange>& exchange, Result<Bytes> result) {
-  User& user = exchange->user;
-  if (result && env_.config.accountability.enabled) result = user.provenance.result(*result);
+void LeaseUsers::receive(const std::shared_ptr<Call>& call, const Result<Bytes>& result) {
+  using Progress = kv::Exchange::Progress;
+  User& user = call->user;
+  if (!result || !user.clients.are_asking()) return pause(user);
   kv::Response response;
-  if (!result || !user.clients.are_asking() || !response.ParseFromString(*result)) {
+  const auto progress = call->exchange.take(*result, wall_clock_of(user), response);
+  if (!progress || *progress == Progress::kSenseless || call->exchange.timing().has_given_up()) {
     return pause(user);
   }
-  if (response.stop() != kv::STOP_AWAITS_TIME) {
-    return exchange->answered ? exchange->answered(response, exchange->sent) : pause(user);
+  call->replies.MergeFrom(response);
+  if (*progress == Progress::kDone) {
+    return call->answered ? call->answered(call->replies, call->sent) : pause(user);
   }
-  exchange->timing.note(response);
-  if (exchange->timing.has_given_up()) return pause(user);
-  env_.events.after(stamp(*exchange), [this, exchange] { send(exchange); });
+  if (*progress == Progress::kAwaitsBudget) probe<"script is repeated after a spent budget">();
+  call->attempt = call->exchange.next(call->route, wall_clock_of(user));
+  env_.events.after(call->attempt.pause, [this, call] { send(call); });
 }
 
 }  // namespace steward::sim

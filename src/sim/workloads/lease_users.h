@@ -2,7 +2,8 @@
 // it with a script, release it with DELIFEQ or WATCH, or let it expire. It is a violation if two of
 // them may ever believe that they hold the same lease, although their clocks are sometimes ahead.
 // With Feature::kOwnTime it is also one if a user finds its lease after the deadline, or if its
-// TIME goes back.
+// TIME goes back. They send as the client library does, which must never report that another
+// request has spent the key's budget of work.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +12,7 @@
 #include <map>
 #include <memory>
 
-#include "service/audit/provenance.h"
-#include "service/kv/kv.pb.h"
-#include "service/kv/request_timing.h"
-#include "service/kv/sender_clock.h"
+#include "service/exchange/exchange.h"
 #include "sim/workloads/site_clients.h"
 
 namespace steward::sim {
@@ -44,6 +42,7 @@ class LeaseUsers {
     UnixMs clock_error = 0;       // Its clock is ahead by so much more than the skew.
     UnixMs deadline = 0;          // of its lease
     bool heeds_own_time = false;  // The cluster had the feature when the user began this turn.
+    bool reserves = true;         // In some turns it does not, like the library of release 0.4.
   };
   struct Hold {
     Bytes token;
@@ -52,13 +51,14 @@ class LeaseUsers {
   };
   using Answered = std::function<void(const kv::Response& response, Duration sent)>;
   // One request with all its repetitions.
-  struct Exchange {
+  struct Call {
     User& user;
-    kv::Request request;
     Answered answered;  // Without it, or after a failure, the user starts over.
     Duration sent;
-    bool is_ordered = true;
-    kv::RequestTiming timing = {};
+    kv::Route route;
+    kv::Exchange exchange{kv::Exchange::Style::kLibrary, user.clock, user.provenance};
+    kv::Exchange::Attempt attempt = {};
+    kv::Response replies = {};
   };
 
   void pause(User& user);
@@ -67,16 +67,18 @@ class LeaseUsers {
   void extend(User& user);
   void release_by_transaction(User& user);
   void run_large_script(User& user);
+  void follow_greedy_script(User& user);
   void return_too_late(User& user);
   void overtake_own_request(User& user);
   void begin_hold(const User& user, Duration sent);
   void end_hold(const User& user);
   UnixMs wall_clock_of(const User& user) const;
-  void submit(User& user, kv::Request request, Answered answered = {});
-  std::shared_ptr<Exchange> prepare(User& user, kv::Request request, Answered answered);
-  Duration stamp(Exchange& exchange);
-  void send(const std::shared_ptr<Exchange>& exchange);
-  void receive(const std::shared_ptr<Exchange>& exchange, Result<Bytes> result);
+  kv::Route route_of(bool is_ordered) const;
+  void submit(User& user, const kv::Request& request, Answered answered = {});
+  std::shared_ptr<Call> prepare(User& user, const kv::Request& request, Answered answered,
+                                bool is_ordered = true);
+  void send(const std::shared_ptr<Call>& call);
+  void receive(const std::shared_ptr<Call>& call, const Result<Bytes>& result);
 
   const Environment& env_;
   Random random_;

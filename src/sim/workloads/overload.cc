@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "service/audit/provenance.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/kv.pb.h"
 #include "sim/checks/failover_bound.h"
 
@@ -89,9 +89,8 @@ class HeavyWriters : public std::enable_shared_from_this<HeavyWriters> {
     command.add_args("SET");
     command.add_args(fmt::format("heavy{}.{}", site, written_ % kHeavyKeysOfSite));
     command.add_args(std::move(value));
-    Bytes payload = request.SerializeAsString();
-    if (!world_.chain().current().config.accountability.enabled) return payload;
-    return audit::Provenance().request(std::move(payload), true, audit::VIEW_LIVE, "heavy");
+    const bool has_graph = world_.chain().current().config.accountability.enabled;
+    return kv::payload_of(request, {.is_tracked = has_graph, .user = "heavy"});
   }
 
   World& world_;

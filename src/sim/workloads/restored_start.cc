@@ -8,6 +8,7 @@
 #include "server/state/transfer/state_donor.h"
 #include "service/access/access.pb.h"
 #include "service/built_in.h"
+#include "service/exchange/exchange.h"
 #include "service/kv/kv.pb.h"
 #include "sim/checks/naive_account.h"
 #include "wire/batch.h"
@@ -29,8 +30,7 @@ std::vector<wire::Update> old_history(const ClusterConfig& config) {
     command.add_args("SET");
     command.add_args("c" + std::to_string(i));
     command.add_args(i < kOldKeys / 2 ? std::to_string(1000 * (i + 1)) : Bytes(5 * i * i, 'v'));
-    Bytes payload = request.SerializeAsString();
-    if (config.accountability.enabled) payload = audit::Provenance().request(payload, true);
+    Bytes payload = kv::payload_of(request, {.is_tracked = config.accountability.enabled});
     updates[i].set_client(Bytes(32, 'o'));
     updates[i].set_session(1);
     updates[i].set_timestamp(i + 1);
@@ -154,8 +154,7 @@ void RestoredStart::add_rules_to_choose(bool takes_snapshots) {
 }
 
 void RestoredStart::add_update(const Bytes& request) {
-  const Bytes payload =
-      env_.config.accountability.enabled ? audit::Provenance().request(request, true) : request;
+  const Bytes payload = kv::payload_of(request, {.is_tracked = env_.config.accountability.enabled});
   actions_.emplace_back([this, payload] {
     clients_.submit(payload, [this](const Result<Bytes>& result) { go_on(result.ok()); });
   });

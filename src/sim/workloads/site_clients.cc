@@ -7,7 +7,7 @@
 
 #include "client/cluster_options.h"
 #include "common/probe.h"
-#include "service/kv/kv.pb.h"
+#include "service/exchange/exchange.h"
 #include "sim/checks/liveness.h"
 #include "sim/exemptions.h"
 #include "wire/pack.h"
@@ -51,13 +51,6 @@ void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
 }
 
 bool follows_graph(std::size_t user) { return user % 4 != 1; }
-
-// The request was plain, and a graph has started before it arrived. Nothing was executed.
-bool needs_tracking(BytesView result) {
-  kv::Response response;
-  return response.ParseFromArray(result.data(), static_cast<int>(result.size())) &&
-         response.stop() == kv::STOP_NEEDS_TRACKING;
-}
 
 }  // namespace
 
@@ -298,7 +291,7 @@ void SiteClients::ask(std::size_t index) {
   perform(client, std::move(output));
 }
 
-Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update) const {
+Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update) {
   if (!users_[user].is_tracked) {
     // Until a graph has been stopped, all users send the untracked requests of release 0.3.
     const auto had_graph = [](const auto& epoch) { return epoch->config.accountability.enabled; };
@@ -307,8 +300,8 @@ Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update)
                        std::ranges::any_of(watch_.chain().epochs(), had_graph));
     return payload + flag.SerializeAsString();
   }
-  return users_[user].provenance.request(std::move(payload), update, audit::VIEW_LIVE,
-                                         "user" + std::to_string(user));
+  return kv::payload_of(std::move(payload), {update, true, "user" + std::to_string(user)},
+                        &users_[user].provenance);
 }
 
 Bytes SiteClients::write_payload(User& user) {
@@ -471,24 +464,20 @@ void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequ
   if (user.packed && user.is_tracked) {
     for (const BytesView part : parts) (void)user.provenance.result(part);
   }
-  if (!user.is_tracked && !workload_.update && !parts.empty() && needs_tracking(parts.front()))
-    return;
-  if (workload_.reserves && !parts.empty()) {
-    Bytes inner(parts.front());
-    if (user.is_tracked) inner = audit::Provenance().result(inner).value();
-    kv::Response response;
-    if (response.ParseFromString(inner) && response.discarded()) return;
+  if (!workload_.update && !parts.empty()) {
+    const auto response = kv::response_in(Bytes(parts.front()), user.is_tracked);
+    STEWARD_CHECK(response.ok() || !workload_.reserves || !user.is_tracked);
+    if (response && !user.is_tracked && response->stop() == kv::STOP_NEEDS_TRACKING) return;
+    if (response && workload_.reserves && response->discarded()) return;
   }
   user.stored = user.writing;
 }
 
 void SiteClients::check_read(const User& user, const Bytes& result, Sequence sequence) {
-  kv::Response response;
-  Bytes inner = result;
-  if (user.is_tracked) inner = audit::Provenance().result(result).value();
-  if (!user.is_tracked && needs_tracking(result)) return;
-  const bool sound = response.ParseFromString(inner) && response.values_size() >= 2;
-  if (!sound || (response.values(0).bulk() != user.stored && !may_lose_writes_)) {
+  const auto response = kv::response_in(result, user.is_tracked);
+  if (response && !user.is_tracked && response->stop() == kv::STOP_NEEDS_TRACKING) return;
+  const bool sound = response && response->values_size() >= 2;
+  if (!sound || (response->values(0).bulk() != user.stored && !may_lose_writes_)) {
     env_.checker.violation("reads: a client does not find its own write at sequence " +
                            std::to_string(sequence));
   }

@@ -146,7 +146,7 @@ class SiteClients {
   Bytes write_payload(User& user);
   Bytes read_payload(const User& user);
   Bytes packed_read_payload(const User& user);
-  Bytes with_provenance(std::size_t user, Bytes payload, bool update) const;
+  Bytes with_provenance(std::size_t user, Bytes payload, bool update);
   void completed(const client::Completion& completion);
   void write_completed(User& user, const Bytes& result, Sequence sequence);
   void order_completed(const client::Completion& completion);

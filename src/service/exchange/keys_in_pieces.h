@@ -8,24 +8,24 @@
 #include "common/bytes.h"
 #include "service/kv/kv.pb.h"
 
-namespace steward::gateway {
+namespace steward::kv {
 
 class KeysInPieces {
  public:
   explicit KeysInPieces(Bytes pattern) : pattern_(std::move(pattern)) {}
 
-  kv::Command next_command() const;
+  Command next_command() const;
   // Takes the reply to that command. At the end it returns the reply to KEYS, which may be an
   // error.
-  std::optional<kv::Value> take(const kv::Value& reply);
+  std::optional<Value> take(const Value& reply);
 
   std::size_t held_bytes() const;
 
  private:
   Bytes pattern_;
   Bytes cursor_ = "0";
-  kv::Values keys_;
+  Values keys_;
   std::size_t encoded_bytes_ = 0;
 };
 
-}  // namespace steward::gateway
+}  // namespace steward::kv

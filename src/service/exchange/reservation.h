@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "gateway/load.h"
+#include "service/exchange/load.h"
 #include "wire/limits.h"
 
-namespace steward::gateway {
+namespace steward::kv {
 
 class Reservation {
  public:
@@ -41,4 +41,4 @@ class Reservation {
   std::size_t last_ = 0;
 };
 
-}  // namespace steward::gateway
+}  // namespace steward::kv

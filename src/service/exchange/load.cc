@@ -1,8 +1,8 @@
-#include "gateway/load.h"
+#include "service/exchange/load.h"
 
 #include <algorithm>
 
-namespace steward::gateway {
+namespace steward::kv {
 namespace {
 
 constexpr std::size_t kWholeWalk = 16'384;
@@ -10,10 +10,10 @@ constexpr std::size_t kPartOfWalk = 2048;
 constexpr std::size_t kScript = 64;
 constexpr std::size_t kArgumentsPerCommand = 4;
 
-std::size_t weight_of(const kv::CheckedCommand& command) {
-  const kv::CommandSpec& spec = command.spec();
-  if (spec.work == kv::Work::kSearchOfAllKeys || spec.work == kv::Work::kFlush) return kWholeWalk;
-  if (spec.work == kv::Work::kSearchOfSomeKeys) return kPartOfWalk;
+std::size_t weight_of(const CheckedCommand& command) {
+  const CommandSpec& spec = command.spec();
+  if (spec.work == Work::kSearchOfAllKeys || spec.work == Work::kFlush) return kWholeWalk;
+  if (spec.work == Work::kSearchOfSomeKeys) return kPartOfWalk;
   if (spec.runs_script()) return kScript;
   const auto words = static_cast<std::size_t>(command.command().args_size());
   // The size of a collection is unknown here. The scheduler learns it from the size of the replies.
@@ -25,11 +25,11 @@ std::size_t weight_of(const kv::CheckedCommand& command) {
 
 }  // namespace
 
-void Load::add(const kv::CheckedCommand& command) {
+void Load::add(const CheckedCommand& command) {
   commands += weight_of(command);
-  const kv::ReplySize::Kind reply = command.form().reply.kind;
-  if (reply == kv::ReplySize::Kind::kValueOfEachKey) values += command.count_keys();
-  if (reply == kv::ReplySize::Kind::kUnbounded) ++values;
+  const ReplySize::Kind reply = command.form().reply.kind;
+  if (reply == ReplySize::Kind::kValueOfEachKey) values += command.count_keys();
+  if (reply == ReplySize::Kind::kUnbounded) ++values;
 }
 
-}  // namespace steward::gateway
+}  // namespace steward::kv

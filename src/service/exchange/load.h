@@ -5,10 +5,10 @@
 
 #include "service/kv/checked_command.h"
 
-namespace steward::gateway {
+namespace steward::kv {
 
 struct Load {
-  void add(const kv::CheckedCommand& command);
+  void add(const CheckedCommand& command);
 
   std::size_t bytes = 0;     // of the payload
   std::size_t commands = 0;  // once for each key; one that walks the store counts as thousands
@@ -16,4 +16,4 @@ struct Load {
   std::size_t reserved = 0;  // for the result of an update
 };
 
-}  // namespace steward::gateway
+}  // namespace steward::kv

@@ -1,13 +1,13 @@
-#include "gateway/keys_in_pieces.h"
+#include "service/exchange/keys_in_pieces.h"
 
 #include "service/kv/reply.h"
 #include "wire/limits.h"
 
-namespace steward::gateway {
+namespace steward::kv {
 
 // The service ends each piece by its own limits on work and size.
-kv::Command KeysInPieces::next_command() const {
-  kv::Command command;
+Command KeysInPieces::next_command() const {
+  Command command;
   for (const Bytes& word :
        {Bytes("scan"), cursor_, Bytes("match"), pattern_, Bytes("count"), Bytes("1000000")}) {
     command.add_args(word);
@@ -15,15 +15,15 @@ kv::Command KeysInPieces::next_command() const {
   return command;
 }
 
-std::optional<kv::Value> KeysInPieces::take(const kv::Value& reply) {
+std::optional<Value> KeysInPieces::take(const Value& reply) {
   if (reply.array().values_size() != 2) return reply;
   cursor_ = reply.array().values(0).bulk();
-  const kv::Values& found = reply.array().values(1).array();
+  const Values& found = reply.array().values(1).array();
   encoded_bytes_ += found.ByteSizeLong();
   keys_.MergeFrom(found);
-  kv::Value whole;
+  Value whole;
   if (encoded_bytes_ > limits::kMaxServiceResultBytes) {
-    kv::set_error(whole, kv::kReplyTooLarge);
+    set_error(whole, kReplyTooLarge);
     return whole;
   }
   if (cursor_ != "0") return std::nullopt;
@@ -32,8 +32,8 @@ std::optional<kv::Value> KeysInPieces::take(const kv::Value& reply) {
 }
 
 std::size_t KeysInPieces::held_bytes() const {
-  constexpr std::size_t kKeyOverhead = sizeof(kv::Value) + sizeof(Bytes);
+  constexpr std::size_t kKeyOverhead = sizeof(Value) + sizeof(Bytes);
   return encoded_bytes_ + static_cast<std::size_t>(keys_.values_size()) * kKeyOverhead;
 }
 
-}  // namespace steward::gateway
+}  // namespace steward::kv

@@ -1,0 +1,89 @@
+#include "service/exchange/exchange.h"
+
+#include <gtest/gtest.h>
+
+#include "service/kv/command_table.h"
+#include "service/testing/guarded_store_case.h"
+
+namespace steward::kv {
+namespace {
+
+class ExchangeTest : public GuardedStoreTest {
+ protected:
+  using Progress = Exchange::Progress;
+  using Style = Exchange::Style;
+
+  void begin(Style style, const Lines& lines) {
+    exchange_.emplace(style, clock_, reads_);
+    const Request request = request_of_lines(lines);
+    for (const Command& one : request.commands()) exchange_->add(check(one).spec(), one);
+  }
+  Exchange::Attempt next() { return exchange_->next({}, now_); }
+  Progress take(const Bytes& result) { return exchange_->take(result, now_, response_).value(); }
+  Progress step() { return take(store_.apply_from({"client", {}}, next().payload)); }
+  Progress stop_with(Stop stop) {
+    next();
+    Response response;
+    response.set_stop(stop);
+    return take(response.SerializeAsString());
+  }
+  void spend_budget() {
+    store_.begin_batch();
+    run("client", "EVAL string.rep('x',10^9.1) 0");
+  }
+  std::string reply() const { return in_brief(response_.values().at(0)); }
+
+  UnixMs now_ = 1000;
+  SenderClock clock_{1};
+  audit::Provenance reads_;
+  std::optional<Exchange> exchange_;
+  Response response_;
+};
+
+TEST_F(ExchangeTest, OnlyTheRestIsSentAgainWithMoreRoom) {
+  const std::string value(5000, 'x');
+  run("client", "SET long " + value);
+  begin(Style::kGateway, {"INCR n", "GET long"});
+  ASSERT_EQ(step(), Progress::kGoesOn);
+  ASSERT_EQ(step(), Progress::kDone);
+  EXPECT_EQ(reply(), value);
+  EXPECT_EQ(run("client", "GET n"), "1");
+  begin(Style::kLibrary, {"GET long"});
+  ASSERT_EQ(stop_with(STOP_NEEDS_ROOM), Progress::kDone);
+  EXPECT_EQ(reply(), "ERR");
+}
+
+TEST_F(ExchangeTest, AScriptAndALongKeysOutlastASpentBudget) {
+  for (const Style style : {Style::kGateway, Style::kLibrary}) {
+    for (const std::string line : {"EVAL return_'a' 0", "KEYS *"}) {
+      run("client", "SET a 1");
+      begin(style, {line});
+      ASSERT_TRUE(line != "KEYS *" || stop_with(STOP_NEEDS_SCAN) == Progress::kGoesOn);
+      spend_budget();
+      ASSERT_EQ(step(), Progress::kAwaitsBudget) << line;
+      store_.begin_batch();
+      ASSERT_EQ(step(), Progress::kDone);
+      EXPECT_EQ(reply(), "a");
+    }
+  }
+}
+
+TEST_F(ExchangeTest, ItPausesForAgreedTimeAndThenGivesUp) {
+  run("client", "SET a 1 PX 10");
+  now_ += 20;
+  begin(Style::kLibrary, {"INCR a"});
+  ASSERT_EQ(step(), Progress::kAwaitsTime);
+  EXPECT_GT(next().pause, 0ms);
+  while (!exchange_->timing().has_given_up()) ASSERT_EQ(step(), Progress::kAwaitsTime);
+}
+
+TEST_F(ExchangeTest, ItWrapsTheRequestOnceAGraphHasStarted) {
+  begin(Style::kLibrary, {"GET a"});
+  ASSERT_EQ(stop_with(STOP_NEEDS_TRACKING), Progress::kGoesOn);
+  audit::Request wrapper;
+  ASSERT_TRUE(wrapper.ParseFromString(next().payload));
+  EXPECT_EQ(wrapper.service(), exchange_->request().SerializeAsString());
+}
+
+}  // namespace
+}  // namespace steward::kv
