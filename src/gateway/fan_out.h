@@ -40,6 +40,7 @@ class FanOut {
   void pace_by(std::shared_ptr<Turns> turns) { follower_->pace_by(std::move(turns)); }
   KeyWaiters& waiters() { return waiters_; }
   std::size_t subscriptions() const { return members_.size(); }
+  std::uint64_t position() const { return follower_->position(); }
   bool is_idle() const { return follower_->is_idle(); }
 
  private:

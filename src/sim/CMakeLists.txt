@@ -21,13 +21,15 @@ steward_library(sim
     workloads/message_users.cc
     checks/collection_check.cc checks/naive_collection.cc checks/naive_members.cc
     workloads/collection_commands.cc workloads/collection_site.cc workloads/collection_users.cc
-    workloads/queue_consumer.cc
     faults/missed_installation.cc drawn_limits.cc
     budget.cc profile.cc checks/answer_bound.cc faults/fault_family.cc
     checks/failover_bound.cc checks/wait_log.cc faults/bad_days.cc
     checks/overload_bound.cc faults/deployment.cc workloads/overload.cc
+    checks/job_ledger.cc gateways/gateway_process.cc gateways/queue_worker.cc
+    gateways/redis_subscriber.cc gateways/redis_user.cc gateways/redis_writer.cc
+    gateways/resp_reader.cc gateways/site_backend.cc gateways/socket.cc gateways/virtual_host.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
-    steward_bodies steward_config steward_crypto steward_common HEADERS wire JOINED)
+    steward_gateway steward_bodies steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_fail_on_violations(steward_sim)
 steward_test(sim
   SOURCES faults/ambush_test.cc checks/checker_test.cc cluster/costs_test.cc cluster/cpu_test.cc
@@ -39,6 +41,6 @@ steward_test(sim
     cluster/supervisor_test.cc
     attacks/attacks_pace_test.cc workloads/message_users_test.cc workloads/collection_users_test.cc
     checks/reference_test.cc testing/violations_test.cc budget_test.cc profile_test.cc checks/answer_bound_test.cc
-    faults/lost_voter_test.cc checks/failover_bound_test.cc
+    faults/lost_voter_test.cc checks/failover_bound_test.cc gateways/gateway_pool_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)

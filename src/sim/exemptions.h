@@ -248,13 +248,19 @@ inline bool knows_roles(bool draws_changes) { return !draws_changes; }
 
 // A follower of the message log may stall for 25 s, and an abandoned one lapses after about 20 s.
 // Servers report their clocks until then, so such a run has longer to come to rest. That is slow to
-// simulate in a large cluster, whose followers therefore wake up and leave when the load ends.
+// simulate in a large cluster, whose watches therefore wake up and leave when the load ends.
 // Followers and rules begin only after a restore, because their writers would end it.
 inline constexpr Duration kTimeForFollowersToRest = 50s;
 inline bool waits_for_lapses(const ClusterConfig& config) {
   std::size_t members = 0;
   for (const SiteConfig& site : config.sites) members += site.members();
   return members <= 5;
+}
+
+// Known gap "A blocking pop can lose its element": the servers may evict a result before the
+// gateway learns it, and a gateway that stops may run out of patience. Each pop takes one element.
+inline std::size_t elements_lost_without_crash(std::size_t evicted_results, std::size_t abandoned) {
+  return evicted_results + abandoned;
 }
 
 // A site that has lost its chain depends on an offer, for which the real limits of admission always

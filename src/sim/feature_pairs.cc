@@ -105,6 +105,7 @@ std::vector<PairedFeature> paired_features() {
       {"permissions", reached_probe("command refused by a rule")},
       {"messages", has_subscribers},
       {"collections", reached_probe("node of a collection split")},
+      {"Redis transactions", reached_probe("transaction of a Redis user meets a conflict")},
       {"packs", reached_probe("pack executed")},
       {"reservations", reached_probe("result outgrows its reservation")},
       {"large values", has_large_values},

@@ -72,6 +72,7 @@ class MechanismDraw {
     draw_fast_links();
     draw_messages();
     draw_collections();
+    run_.world.has_redis_writers = chosen("users send pipelines and transactions to gateways", 8);
     draw_deployment(run_, options_);
     draw_admission();
     draw_renewal();
@@ -515,14 +516,12 @@ class MechanismDraw {
   void draw_messages() {
     if (!chosen("clients follow messages with changing permissions", 6)) return;
     run_.world.has_message_users = true;
-    run_.world.workload.other_requests += 16;  // A watch that dies leaves its requests behind.
     run_.world.has_tiny_log = chosen("a tiny message log", 2);
   }
 
   void draw_collections() {
     if (!chosen("further users work on collections with blocking pops", 6)) return;
     run_.world.has_collection_users = true;
-    run_.world.workload.other_requests += 9;  // One is the writer's, and four are each consumer's.
     run_.world.has_bursts_of_garbage = chosen("large collections are deleted", 3);
   }
 
@@ -534,7 +533,8 @@ class MechanismDraw {
     replica::Admission::Limits limits;
     // A writer has one request, and each of two followers has an update, a read and a wait.
     const std::uint32_t users = workload.users + (run_.world.has_message_users ? 7 : 0) +
-                                (run_.world.has_collection_users ? 9 : 0);
+                                (run_.world.has_collection_users ? 9 : 0) +
+                                (run_.world.has_redis_writers ? 4 : 0);
     limits.source_bytes = frame * users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
     // A pack holds the payload twice, and admission wants twice its size.

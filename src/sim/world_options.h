@@ -39,6 +39,7 @@ struct WorldOptions {
   bool has_tiny_log = false;
   bool has_collection_users = false;  // sim/workloads/collection_users.h describes them.
   bool has_bursts_of_garbage = false;
+  bool has_redis_writers = false;  // sim/gateways/redis_writer.h describes them.
   WallClocks clocks = {};
   // This function receives a readable line for each thing that happens, as it happens.
   std::function<void(Duration at, const std::string& what)> tell;

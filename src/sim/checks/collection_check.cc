@@ -19,6 +19,7 @@ bool is_put_off(BytesView error, const kv::KvStore& store) {
 
 bool is_about_collections(const kv::Request& request) {
   if (request.commands().empty() || request.commands(0).args_size() < 2) return false;
+  if (request.commands(0).args(0) == "exists") return false;  // A gateway looks before it pops.
   const Bytes& word = request.commands(0).args(1);
   return word.starts_with('#') || word == kBulkScript;
 }
@@ -69,7 +70,10 @@ void CollectionCheck::executed(BytesView payload, const Bytes& result, const kv:
   kv::Request request;
   kv::Response response;
   if (!request.ParseFromString(Bytes(payload)) || !is_about_collections(request)) return;
-  if (!response.ParseFromString(result) || response.values().empty()) {
+  const bool is_parsed = response.ParseFromString(result);
+  // Only a gateway reserves room, and it repeats a request that was stopped.
+  const bool is_stopped = request.reserved_bytes() > 0 && response.stop() != kv::STOP_NONE;
+  if (!is_parsed || (response.values().empty() && !is_stopped)) {
     return violation("a request gets no reply");
   }
   request_time_ = std::max(store.time(), request.client_time_ms());
@@ -78,13 +82,28 @@ void CollectionCheck::executed(BytesView payload, const Bytes& result, const kv:
     const kv::Value& reply = response.values(i);
     if (!is_put_off(reply.error(), store)) check(steps_.at(static_cast<std::size_t>(i)), reply);
   }
+  if (!response.values().empty()) follow_job(request, response.values(0));
   for (Step& step : steps_) step.exists_after = exists(step.command[1]);
   answer_queries();
+}
+
+// A gateway sends pops and returns by themselves. A move leaves its job in a list.
+void CollectionCheck::follow_job(const kv::Request& request, const kv::Value& reply) {
+  const CommandWords& command = steps_.front().command;
+  if (request.returns_elements() && !reply.has_error()) jobs_.returned(command.back());
+  if (command[0].starts_with('B') && reply.has_array()) {
+    jobs_.popped(flatten(reply).at(1), request.sender());
+  }
 }
 
 CollectionCheck::Step CollectionCheck::step_of(const kv::Command& command) const {
   Step step{CommandWords(command.args().begin(), command.args().end()), command.args(0) == "EVAL"};
   if (step.is_script) step.command = command_of_bulk_script(step.command);
+  // These are a gateway's returns. All jobs differ, so NX makes no difference.
+  if (command.args(0) == "lpush") step.command[0] = "LPUSH";
+  if (command.args(0) == "zadd") {
+    step.command = {"ZADD", command.args(1), command.args(3), command.args(4)};
+  }
   if (const auto found = keys_.find(step.command[1]); found != keys_.end()) {
     step.type_before = found->second.type;
     step.had_deadline = found->second.deadline.has_value();

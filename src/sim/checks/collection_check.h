@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "service/kv/kv_store.h"
+#include "sim/checks/job_ledger.h"
 #include "sim/checks/naive_collection.h"
 
 namespace steward::sim {
@@ -49,18 +50,22 @@ class CollectionCheck {
   std::shared_ptr<const Query> begin_query(CommandWords command);
   void violation(const std::string& what) const { violation_("collections: " + what); }
   const std::vector<Step>& steps() const { return steps_; }
+  JobLedger& jobs() { return jobs_; }
+  const JobLedger& jobs() const { return jobs_; }
   bool exists(const Bytes& key) const { return keys_.contains(key); }
   std::uint64_t log_end() const { return log_end_; }
 
  private:
   Step step_of(const kv::Command& command) const;
   void check(Step& step, const kv::Value& reply);
+  void follow_job(const kv::Request& request, const kv::Value& reply);
   FlatReply perform(const CommandWords& command, const FlatReply& told = {});
   FlatReply perform_on_key(const CommandWords& command);
   FlatReply move_element(const Bytes& from, const Bytes& to);
   void answer_queries();
 
   std::function<void(std::string)> violation_;
+  JobLedger jobs_{violation_};
   std::map<Bytes, NaiveCollection> keys_;
   std::vector<Step> steps_;
   std::vector<std::weak_ptr<Query>> queries_;

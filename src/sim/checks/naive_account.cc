@@ -259,9 +259,10 @@ NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
                                                   const kv::Request& request) {
   const kv::Request permitted =
       model_ == nullptr ? request : model_->permitted_part(author.client, request);
-  Effect effect{run_in_store(author, request.SerializeAsString()),
-                keys_of(permitted, {"GET", "EXISTS", "INCR", "WATCH", "GETDEL", "DELIFEQ"}),
-                {}};
+  Effect effect{
+      run_in_store(author, request.SerializeAsString()),
+      keys_of(permitted, {"GET", "EXISTS", "exists", "INCR", "WATCH", "GETDEL", "DELIFEQ"}),
+      {}};
   kv::Response response;
   STEWARD_CHECK(response.ParseFromString(effect.result));
   for (int i = 0; i < request.commands_size(); ++i) {

@@ -30,6 +30,7 @@ class NaiveRules {
 
   bool allows(const Asker& asker, const CommandWords& command) const;
   bool allows(const Asker& asker, const kv::Topic& topic) const;
+  bool lets_log_in(const Asker& asker) const;
   bool lets_read(const Asker& asker, BytesView key) const;
 
  private:

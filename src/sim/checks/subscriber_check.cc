@@ -5,6 +5,26 @@
 
 namespace steward::sim {
 
+std::optional<kv::Registration> registration_in(const Bytes& payload) {
+  kv::Request request;
+  kv::MessagesRequest asked;
+  const bool is_parsed =
+      request.ParseFromString(payload) && asked.ParseFromString(request.messages());
+  return is_parsed && asked.has_registration() ? std::optional(asked.registration()) : std::nullopt;
+}
+
+std::optional<NaiveStore::Moment> moment_of_registration(const NaiveStore& order,
+                                                         const kv::Registration& sent,
+                                                         const Result<Bytes>& result) {
+  kv::Response response;
+  kv::MessagesResponse answer;
+  if (!result || !response.ParseFromString(*result) ||
+      !answer.ParseFromString(response.messages()) || answer.registered().serial() == 0) {
+    return std::nullopt;
+  }
+  return order.registered_at(answer.registered().serial(), sent.follower().revision());
+}
+
 void SubscriberCheck::subscribed(NaiveStore::Moment moment) {
   if (std::exchange(is_subscribed_, true)) complain("is confirmed twice");
   version_ = moment.version;

@@ -8,9 +8,16 @@
 #include <set>
 #include <string>
 
+#include "common/result.h"
 #include "sim/checks/naive_store.h"
 
 namespace steward::sim {
+
+std::optional<kv::Registration> registration_in(const Bytes& payload);
+// It is nullopt unless the result confirms a registration that is in the order.
+std::optional<NaiveStore::Moment> moment_of_registration(const NaiveStore& order,
+                                                         const kv::Registration& sent,
+                                                         const Result<Bytes>& result);
 
 class SubscriberCheck {
  public:
@@ -20,6 +27,8 @@ class SubscriberCheck {
 
   // A watch that resumes keeps its check, and goes on after the last message that it has seen.
   void subscribed(NaiveStore::Moment moment);
+  // If several registrations may be its own, call this for each before subscribed().
+  void may_begin_at(NaiveStore::Moment moment) { places_.insert(moment.events); }
   void suspend() { is_subscribed_ = false; }
   void saw(const kv::Message& message);
   void has_read_whole_log() const;

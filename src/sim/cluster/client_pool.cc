@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/gateways/gateway_pool.h"
 #include "sim/workloads/collection_users.h"
 #include "sim/workloads/message_users.h"
 
@@ -14,6 +15,7 @@ constexpr Duration kBadClientsAfterRestoreBegins = 200ms;
 constexpr std::uint64_t kLeaseSeed = 0x1ea5eULL;
 constexpr std::uint64_t kMessageSeed = 0x3e55a9eULL;
 constexpr std::uint64_t kCollectionSeed = 0xc011ec7ULL;
+constexpr std::uint64_t kGatewaySeed = 0x9a7e3a7ULL;
 constexpr std::uint64_t kBadClientSeed = 0xbadc11e27ULL;
 
 }  // namespace
@@ -25,9 +27,13 @@ ClientPool::ClientPool(const Environment& environment, Network& network, const C
       cluster_(cluster),
       processes_(options.workload.processes),
       lease_users_(env_, Random(options.seed ^ kLeaseSeed), options.has_burst_of_deadlines) {
+  const bool has_gateways =
+      options.has_redis_writers || options.has_collection_users || options.has_message_users;
+  Workload workload = options.workload;
+  if (has_gateways) workload.other_requests += GatewayPool::kRequestsOfSite;
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
     clients_.push_back(std::make_unique<SiteClients>(
-        site, env_, options.workload,
+        site, env_, workload,
         [this, site](std::size_t process, const Bytes& to, const Frame& frame) {
           carry_to_server(site, process, to, frame);
         }));
@@ -37,15 +43,26 @@ ClientPool::ClientPool(const Environment& environment, Network& network, const C
   for (const auto& key : env_.keys.bad_clients) {
     add_bad_client(key, options.bad_client_pause, bad.fork());
   }
+  if (has_gateways) add_gateways(options);
+}
+
+void ClientPool::add_gateways(const WorldOptions& options) {
+  gateways_ = std::make_unique<GatewayPool>(env_, Random(options.seed ^ kGatewaySeed),
+                                            options.has_redis_writers);
+  for (const auto& clients : clients_) gateways_->add(*clients);
   if (options.has_collection_users) {
     collection_users_ = std::make_unique<CollectionUsers>(
         env_, Random(options.seed ^ kCollectionSeed), options.has_bursts_of_garbage);
-    for (const auto& clients : clients_) collection_users_->add(*clients);
+    for (SiteId site = 0; site < clients_.size(); ++site) {
+      collection_users_->add(gateways_->at(site));
+    }
   }
   if (!options.has_message_users) return;
   message_users_ = std::make_unique<MessageUsers>(env_, Random(options.seed ^ kMessageSeed),
                                                   options.has_tiny_log);
-  for (SiteId site = 0; site < clients_.size(); ++site) message_users_->add(site, clients(site));
+  for (SiteId site = 0; site < clients_.size(); ++site) {
+    message_users_->add(site, gateways_->at(site));
+  }
 }
 
 ClientPool::~ClientPool() = default;
@@ -95,6 +112,7 @@ void ClientPool::stop() {
 }
 
 bool ClientPool::idle() const {
+  if (gateways_ && !gateways_->is_idle()) return false;
   if (message_users_ && !message_users_->are_idle()) return false;
   if (collection_users_ && !collection_users_->are_idle()) return false;
   return std::ranges::all_of(clients_,

@@ -19,6 +19,7 @@
 namespace steward::sim {
 
 class CollectionUsers;
+class GatewayPool;
 class MessageUsers;
 
 class ClientPool {
@@ -60,6 +61,7 @@ class ClientPool {
  private:
   void add_bad_client(const std::shared_ptr<const crypto::Signer>& key, Duration pause,
                       Random random);
+  void add_gateways(const WorldOptions& options);
   void carry_to_server(SiteId site, std::size_t process, const Bytes& server, const Frame& frame);
   void carry_to_site(const Machine& from, SiteId site, const step::ToClient& message);
   void count_client_hop(ServerId from, ServerId to);
@@ -71,6 +73,7 @@ class ClientPool {
   LeaseUsers lease_users_;
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
+  std::unique_ptr<GatewayPool> gateways_;  // It is null unless a workload needs gateways.
   std::unique_ptr<MessageUsers> message_users_;
   std::unique_ptr<CollectionUsers> collection_users_;
   std::unique_ptr<RestoredStart> restore_;

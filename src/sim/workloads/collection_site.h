@@ -1,4 +1,4 @@
-// What the writer and the consumer of collections at one site share. All references outlive them.
+// What the writer and the workers of collections at one site share. All references outlive them.
 #pragma once
 
 #include <functional>

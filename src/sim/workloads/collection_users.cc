@@ -1,6 +1,7 @@
 #include "sim/workloads/collection_users.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,12 +19,14 @@ CollectionUsers::CollectionUsers(const Environment& environment, Random random, 
   env_.checker.compare_with(check_);
 }
 
-// A single site has two consumers, so that they compete.
-void CollectionUsers::add(SiteClients& clients) {
-  const CollectionSite site{env_, clients, check_};
+// Each gateway has two workers, so that they queue for a key.
+void CollectionUsers::add(GatewayProcess& gateway) {
+  const CollectionSite site{env_, gateway.clients(), check_};
   pause(writers_.emplace_back(Writer{site}));
-  for (int left = env_.config.sites.size() == 1 ? 2 : 1; left > 0; --left) {
-    consumers_.emplace_back(site, random_.fork(), taken_, [this] { return are_writers_quiet(); });
+  gateway.on_end(std::bind_front(&JobLedger::gateway_ended, &check_.jobs()));
+  for (int left = 2; left > 0; --left) {
+    workers_.emplace_back(gateway, "worker " + std::to_string(workers_.size()), random_.fork(),
+                          site, [this] { return are_writers_quiet(); });
   }
 }
 
@@ -32,7 +35,7 @@ bool CollectionUsers::are_writers_quiet() const {
 }
 
 bool CollectionUsers::are_done() const {
-  return are_writers_quiet() && std::ranges::all_of(consumers_, &QueueConsumer::is_idle);
+  return are_writers_quiet() && std::ranges::none_of(workers_, &QueueWorker::is_connected);
 }
 
 // An update takes longer to simulate in a large cluster.

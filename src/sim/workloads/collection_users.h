@@ -1,13 +1,12 @@
-// The workload of collections: a writer and a consumer at each site, with the model that judges
+// The workload of collections: a writer and two workers at each site, with the model that judges
 // them. All of them share a few keys. It does not move.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <set>
 
-#include "sim/workloads/queue_consumer.h"
+#include "sim/gateways/queue_worker.h"
 
 namespace steward::sim {
 
@@ -17,11 +16,11 @@ class CollectionUsers {
   // which deletes all collections.
   CollectionUsers(const Environment& environment, Random random, bool has_bursts);
 
-  // They ask for as long as the other users of these clients do.
-  void add(SiteClients& clients);
+  // They ask for as long as the other users of its site do.
+  void add(GatewayProcess& gateway);
 
   bool are_idle() const { return are_done() && !owes_last_burst_; }
-  std::size_t jobs_taken() const { return taken_.size(); }
+  std::size_t jobs_taken() const { return check_.jobs().jobs_received(); }
 
  private:
   struct Writer {
@@ -45,9 +44,8 @@ class CollectionUsers {
   bool owes_last_burst_ = false;
   CollectionCheck check_;
   std::uint64_t jobs_ = 0;
-  std::set<Bytes> taken_;
   std::deque<Writer> writers_;
-  std::deque<QueueConsumer> consumers_;
+  std::deque<QueueWorker> workers_;
 };
 
 }  // namespace steward::sim

@@ -12,40 +12,11 @@ namespace {
 
 constexpr std::size_t kMostSubscribers = 8;
 constexpr std::array kWatchedPrefixes = {"@", "@a", "@a0", "@b"};
-constexpr std::array kChannelsAndPatterns = {"a0",
-                                             "a1",
-                                             "b0",
-                                             "a*",
-                                             "b?",
-                                             "?0",
-                                             "?1",
-                                             "__keyspace@0__:@a0",
-                                             "__keyspace@0__:@*",
-                                             "__keyevent@0__:expired"};
-
-// It is nullopt unless the result confirms a registration that is in the order.
-std::optional<NaiveStore::Moment> moment_of_registration(const NaiveStore& order,
-                                                         const Bytes& payload,
-                                                         const Result<Bytes>& result) {
-  kv::Request request;
-  kv::Response response;
-  kv::MessagesRequest asked;
-  kv::MessagesResponse answer;
-  if (!result || !request.ParseFromString(payload) || !asked.ParseFromString(request.messages()) ||
-      !asked.has_registration() || !response.ParseFromString(*result) ||
-      !answer.ParseFromString(response.messages()) || answer.registered().serial() == 0) {
-    return std::nullopt;
-  }
-  return order.registered_at(answer.registered().serial(),
-                             asked.registration().follower().revision());
-}
 
 }  // namespace
 
-FollowerHost::FollowerHost(MessageSite site, Role role, Random random,
-                           std::function<bool()> is_quiet)
+FollowerHost::FollowerHost(MessageSite site, Random random, std::function<bool()> is_quiet)
     : site_(std::move(site)),
-      role_(role),
       random_(random),
       is_quiet_(std::move(is_quiet)),
       follower_(random_.next()) {
@@ -72,26 +43,14 @@ void FollowerHost::tick() {
 void FollowerHost::act() {
   if (subscribers_.empty()) return join();
   const auto index = static_cast<std::ptrdiff_t>(random_.below(subscribers_.size()));
-  const auto some = std::next(subscribers_.begin(), index);
+  const auto handle = std::next(subscribers_.begin(), index)->first;
   const std::uint64_t choice = random_.below(32);
   if (choice == 0) {
     const Duration stall = random_.below(6) == 0 ? kLongestStall : random_.between(500ms, 3s);
     stalled_until_ = site_.env.events.now() + stall;
-  } else if (role_ == Role::kWatch) {
-    act_as_watch(choice, some->first);
-  } else if (choice < 4 && some->second.is_subscribed() && !some->second.is_draining()) {
-    some->second.begins_to_drain();
-    follower_.drain(some->first);
-  } else if (choice < 6) {
-    leave(some->first);
-  } else if (choice < 24 && subscribers_.size() < kMostSubscribers) {
-    join();
-  }
-}
-
-void FollowerHost::act_as_watch(std::uint64_t choice, Follower::Handle handle) {
-  if (choice == 1) return leave(handle);
-  if (choice < 5) {
+  } else if (choice == 1) {
+    leave(handle);
+  } else if (choice < 5) {
     const bool has_begun = follower_.position() >= last_subscribed_at_;
     if (has_begun && subscribers_.at(handle).is_subscribed()) resume(handle);
   } else if (choice < 10 && follower_.shares_watches() && subscribers_.size() < kMostSubscribers) {
@@ -111,18 +70,13 @@ void FollowerHost::wind_down(bool has_read_all) {
 void FollowerHost::join() {
   kv::Topic topic;
   *topic.mutable_login() = draw_login(random_);
-  if (role_ == Role::kWatch) {
-    if (subscribers_.empty()) {
-      if (!follower_.is_idle()) return;
-      restart(std::nullopt);
-      wanted_since_.clear();
-    }
-    topic.set_kind(kv::Topic::PREFIX);
-    topic.set_name(kWatchedPrefixes.at(random_.below(kWatchedPrefixes.size())));
-  } else {
-    topic.set_name(kChannelsAndPatterns.at(random_.below(kChannelsAndPatterns.size())));
-    if (topic.name().find_first_of("?*") != Bytes::npos) topic.set_kind(kv::Topic::PATTERN);
+  if (subscribers_.empty()) {
+    if (!follower_.is_idle()) return;
+    restart(std::nullopt);
+    wanted_since_.clear();
   }
+  topic.set_kind(kv::Topic::PREFIX);
+  topic.set_name(kWatchedPrefixes.at(random_.below(kWatchedPrefixes.size())));
   wanted_since_.try_emplace(topic.SerializeAsString(), site_.order.version());
   subscribers_.try_emplace(follower_.subscribe(topic), site_.order, site_.name, topic);
 }
@@ -187,7 +141,9 @@ void FollowerHost::send(const Follower::Request& request) {
 }
 
 void FollowerHost::receive(const Follower::Request& request, const client::Completion& completion) {
-  const auto registered = moment_of_registration(site_.order, request.payload, completion.result);
+  const auto sent = registration_in(request.payload);
+  const auto registered =
+      sent ? moment_of_registration(site_.order, *sent, completion.result) : std::nullopt;
   follower_.on_result(request.kind, completion.result, completion.sequence);
   for (const Follower::Notice& notice : follower_.take_notices()) {
     for (const Follower::Handle handle : notice.handles) {
@@ -203,10 +159,7 @@ void FollowerHost::receive(const Follower::Request& request, const client::Compl
 
 void FollowerHost::hear(const Follower::Notice& notice, Follower::Handle handle,
                         std::optional<NaiveStore::Moment> registered, bool has_failed) {
-  if (notice.kind == Follower::Notice::Kind::kUnsubscribed) {
-    if (const auto left = subscribers_.extract(handle)) left.mapped().has_drained();
-    return;
-  }
+  if (notice.kind == Follower::Notice::Kind::kUnsubscribed) return;
   const std::string who = "messages: a subscriber of " + site_.name;
   if (!subscribers_.contains(handle)) return site_.order.violation(who + " is told after its end");
   SubscriberCheck& check = subscribers_.at(handle);
@@ -229,8 +182,7 @@ void FollowerHost::hear(const Follower::Notice& notice, Follower::Handle handle,
 // The changes for a revoked watch are no longer logged, so it may be unable to resume.
 bool FollowerHost::is_justified(BytesView error, const SubscriberCheck& check,
                                 bool has_failed) const {
-  if (error.starts_with("CLUSTERDOWN"))
-    return has_failed && (!check.is_subscribed() || check.is_draining());
+  if (error.starts_with("CLUSTERDOWN")) return has_failed && !check.is_subscribed();
   const std::size_t since = wanted_since_.at(check.topic().SerializeAsString());
   const bool was_forbidden = check.was_forbidden(since, site_.order.version());
   if (error.starts_with("NOPERM")) return was_forbidden;

@@ -1,7 +1,7 @@
-// A process that runs the real kv::Follower, and passes its notices to a SubscriberCheck for each
-// subscriber. As a gateway, it has subscribers that come and go. As a watch, it follows one prefix,
-// or several if the servers allow that, and sometimes dies and resumes one. Both stall now and
-// then. It is a violation if a subscription ends without a reason. It does not move.
+// A process with watches. It runs the real kv::Follower, and passes its notices to a
+// SubscriberCheck for each watch. It follows one prefix, or several if the servers allow that. It
+// stalls now and then, and sometimes dies and resumes a watch. It is a violation if a watch ends
+// without a reason. It does not move.
 #pragma once
 
 #include <cstddef>
@@ -19,12 +19,10 @@ namespace steward::sim {
 
 class FollowerHost {
  public:
-  enum class Role { kGateway, kWatch };
-
   static constexpr Duration kLongestStall = 25s;  // Its registration lapses meanwhile.
 
   // After the load, the subscribers leave once `is_quiet` holds and they have read the whole log.
-  FollowerHost(MessageSite site, Role role, Random random, std::function<bool()> is_quiet);
+  FollowerHost(MessageSite site, Random random, std::function<bool()> is_quiet);
 
   bool is_idle() const { return follower_.is_idle(); }
   std::uint64_t messages_seen() const { return messages_seen_; }
@@ -34,7 +32,6 @@ class FollowerHost {
 
   void tick();
   void act();
-  void act_as_watch(std::uint64_t choice, Follower::Handle handle);
   void wind_down(bool has_read_all);
   void join();
   void leave(Follower::Handle handle);
@@ -49,7 +46,6 @@ class FollowerHost {
   bool is_justified(BytesView error, const SubscriberCheck& check, bool has_failed) const;
 
   const MessageSite site_;
-  const Role role_;
   Random random_;
   const std::function<bool()> is_quiet_;
   Follower follower_;

@@ -15,14 +15,16 @@ MessageUsers::MessageUsers(const Environment& environment, Random random, bool h
   env_.checker.compare_with(order_);
 }
 
-void MessageUsers::add(SiteId site, SiteClients& clients) {
-  const MessageSite place{env_, clients, order_, env_.keys.directory->client_name(site)};
+void MessageUsers::add(SiteId site, GatewayProcess& gateway) {
+  const MessageSite place{env_, gateway.clients(), order_, env_.keys.directory->client_name(site)};
   const auto is_quiet = [this] {
     return !order_.has_deadlines() && std::ranges::none_of(writers_, &ConfinedWriter::is_waiting);
   };
   writers_.emplace_back(place, random_.fork(), has_tiny_log_);
-  for (const auto role : {FollowerHost::Role::kGateway, FollowerHost::Role::kWatch}) {
-    hosts_.emplace_back(place, role, random_.fork(), is_quiet);
+  hosts_.emplace_back(place, random_.fork(), is_quiet);
+  for (int left = 2; left > 0; --left) {
+    subscribers_.emplace_back(gateway, "subscriber " + std::to_string(subscribers_.size()),
+                              random_.fork(), place, is_quiet);
   }
 }
 
@@ -31,6 +33,7 @@ bool MessageUsers::are_idle() const { return std::ranges::all_of(hosts_, &Follow
 std::uint64_t MessageUsers::messages_seen() const {
   std::uint64_t seen = 0;
   for (const FollowerHost& host : hosts_) seen += host.messages_seen();
+  for (const RedisSubscriber& one : subscribers_) seen += one.messages_seen();
   return seen;
 }
 

@@ -1,10 +1,11 @@
-// The workload of permissions and messages: a confined writer, a gateway and a watch at each site,
-// with the model that judges them. It does not move.
+// The workload of permissions and messages: a confined writer, two subscribers and a watch at each
+// site, with the model that judges them. It does not move.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 
+#include "sim/gateways/redis_subscriber.h"
 #include "sim/workloads/follower_host.h"
 
 namespace steward::sim {
@@ -13,8 +14,8 @@ class MessageUsers {
  public:
   MessageUsers(const Environment& environment, Random random, bool has_tiny_log);
 
-  // They ask for as long as the other users of these clients do.
-  void add(SiteId site, SiteClients& clients);
+  // They ask for as long as the other users of that site do.
+  void add(SiteId site, GatewayProcess& gateway);
 
   bool are_idle() const;
   std::uint64_t messages_seen() const;
@@ -26,6 +27,7 @@ class MessageUsers {
   NaiveStore order_;
   std::deque<ConfinedWriter> writers_;
   std::deque<FollowerHost> hosts_;
+  std::deque<RedisSubscriber> subscribers_;
 };
 
 }  // namespace steward::sim

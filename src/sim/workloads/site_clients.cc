@@ -353,11 +353,29 @@ void SiteClients::submit(Bytes payload, Done done, bool packed) {
 }
 
 void SiteClients::order(Bytes payload, Completed completed, bool packed) {
+  request({std::move(payload), packed, workload_.deadline}, std::move(completed));
+}
+
+void SiteClients::request(Request request, Completed completed) {
   const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, true, std::move(completed), env_.events.now()};
+  asked_[token] = {request.payload, !request.reads_from, std::move(completed), env_.events.now()};
+  client::Client& client = clients_.front();
   client::Output output;
-  clients_.front().submit(std::move(payload), token, workload_.deadline, output, packed);
+  if (request.reads_from) {
+    client.query(std::move(request.payload), *request.reads_from, token, request.deadline, output,
+                 request.is_packed);
+  } else {
+    client.submit(std::move(request.payload), token, request.deadline, output, request.is_packed);
+  }
+  perform(client, std::move(output));
+}
+
+bool SiteClients::takes_packs() {
+  if (client().rules().has(Feature::kPacks)) return true;
+  client::Output output;
+  clients_.front().probe(output);
   perform(clients_.front(), std::move(output));
+  return false;
 }
 
 void SiteClients::submit_as(std::size_t writer, Bytes payload, Duration deadline, Done done) {
@@ -374,11 +392,7 @@ void SiteClients::query(Bytes payload, Done done) {
 }
 
 void SiteClients::read(Bytes payload, Sequence min_sequence, Completed completed) {
-  const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, false, std::move(completed), env_.events.now()};
-  client::Output output;
-  clients_.front().query(std::move(payload), min_sequence, token, workload_.deadline, output);
-  perform(clients_.front(), std::move(output));
+  request({std::move(payload), false, workload_.deadline, min_sequence}, std::move(completed));
 }
 
 void SiteClients::await_signal(wire::SignalWait wait, Completed completed) {

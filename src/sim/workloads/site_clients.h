@@ -52,6 +52,7 @@ class SiteClients {
   // servers that they now talk to are running.
   void watch_epochs(Ask ask, std::function<void()> connect);
   void hear(wire::EpochReply reply);
+  const ClusterConfig& config() const { return watch_.chain().current().config; }
   std::uint32_t epoch() const { return watch_.chain().current().number; }
 
   // Connections to the servers of the site, or with cross-site answers to all.
@@ -86,6 +87,15 @@ class SiteClients {
   // The first two are submit() and query() for those who need sequence numbers.
   void order(Bytes payload, Completed completed, bool packed = false);
   void read(Bytes payload, Sequence min_sequence, Completed completed);
+  // A gateway chooses all of this for each of its requests.
+  struct Request {
+    Bytes payload;
+    bool is_packed = false;
+    Duration deadline{0};
+    std::optional<Sequence> reads_from = {};  // An update has none.
+  };
+  void request(Request request, Completed completed);
+  bool takes_packs();
   void await_signal(wire::SignalWait wait, Completed completed);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
   struct WaitingRequest {

@@ -1,0 +1,124 @@
+#include "sim/gateways/gateway_process.h"
+
+#include <utility>
+
+#include "common/check.h"
+#include "common/probe.h"
+#include "gateway/common.h"
+#include "gateway/fan_out.h"
+#include "sim/exemptions.h"
+
+namespace steward::sim {
+namespace {
+
+constexpr Duration kPatienceOfStop = 8s;
+constexpr Duration kLongestFreeze = 25s;  // The gateway's registration lapses meanwhile.
+
+}  // namespace
+
+GatewayProcess::GatewayProcess(const Environment& environment, SiteClients& clients, Random random)
+    : env_(environment),
+      clients_(clients),
+      random_(random),
+      host_(env_.events, env_.clocks, random_.fork()),
+      backend_(clients, host_, random_.fork()) {
+  env_.events.after(0ms, [this] { tick(); });
+}
+
+void GatewayProcess::tick() {
+  env_.events.after(random_.between(50ms, 500ms), [this] { tick(); });
+  std::erase_if(sockets_, [](const auto& socket) { return !socket->has_user(); });
+  if (!is_running()) {
+    if (clients_.are_asking()) start();
+  } else if (clients_.is_deceived()) {
+    end(std::nullopt);
+  } else if (is_listening() && host_.is_idle()) {
+    if (clients_.are_asking()) return draw_fault();
+    if (sockets_.empty() && common_->pops->is_idle()) stop(kPatienceOfStop);
+  }
+}
+
+// The default deadline is longer than the faults of most runs, so it would hardly ever pass.
+void GatewayProcess::start() {
+  tell("starts");
+  ++incarnation_;
+  delay_ = random_.between(50us, 5ms);
+  const Duration deadline =
+      random_.below(3) == 0 ? connect::kRequestDeadline : random_.between(1s, 4s);
+  backend_.restart(deadline);
+  common_ = std::make_shared<gateway::Common>(host_, backend_);
+  common_->shared.request_deadline = deadline;
+  common_->shared.linearizable_reads = random_.below(4) == 0;
+  common_->start();
+}
+
+void GatewayProcess::draw_fault() {
+  const std::uint64_t choice = random_.below(128);
+  if (choice == 0) {
+    probe<"gateway crashes">();
+    end(std::nullopt);
+  } else if (choice < 3) {
+    probe<"gateway stops under load">();
+    stop(choice == 1 ? kPatienceOfStop : random_.between(0s, 1s));
+  } else if (choice < 6) {
+    tell("freezes");
+    host_.freeze_for(random_.below(6) == 0 ? kLongestFreeze : random_.between(500ms, 3s));
+  }
+}
+
+// A gateway that runs out of patience says in its log what it may have lost.
+void GatewayProcess::stop(Duration patience) {
+  tell("begins to stop");
+  const auto common = common_;  // It may end within the call.
+  common->stop(patience, [this, deadline = env_.events.now() + patience] {
+    const std::size_t held = common_->pops->size() + common_->pops->returns().held();
+    end(exemptions::elements_lost_without_crash(backend_.evicted_results(),
+                                                env_.events.now() >= deadline ? held : 0));
+  });
+}
+
+void GatewayProcess::end(std::optional<std::size_t> most_lost) {
+  tell(most_lost ? "has stopped" : "crashes");
+  if (on_end_) on_end_(common_->shared.clock.sender(), most_lost);
+  common_.reset();
+}
+
+void GatewayProcess::tell(const std::string& what) const {
+  env_.trace.add(Trace::Event::kFault);
+  if (env_.tell) env_.tell("gateway of site " + std::to_string(clients_.beside(0).site), what);
+}
+
+bool GatewayProcess::is_listening() const { return is_running() && !common_->stopping; }
+
+std::shared_ptr<Socket> GatewayProcess::connect(std::string address, Socket::Listener listener) {
+  STEWARD_CHECK(is_listening());
+  const Socket::Path path{delay_, random_.below(4) == 0 ? 16 + random_.below(200) : 64 << 10};
+  auto socket = std::make_shared<Socket>(env_.events, host_, path, std::move(listener));
+  common_->admit(socket->gateway_end(), std::move(address));
+  return sockets_.emplace_back(std::move(socket));
+}
+
+const gateway::Session* GatewayProcess::session_of(const std::string& address) const {
+  if (!is_running()) return nullptr;
+  for (const auto& [id, session] : common_->shared.sessions) {
+    if (session->address == address) return session;
+  }
+  return nullptr;
+}
+
+std::uint64_t GatewayProcess::log_position() const { return common_->shared.fan_out->position(); }
+
+std::uint64_t GatewayProcess::rules_version() const {
+  return common_->shared.permissions.table.version();
+}
+
+bool GatewayProcess::has_passed_on(std::uint64_t log_end) const {
+  return is_listening() && host_.is_idle() &&
+         (common_->shared.fan_out->is_idle() || log_position() >= log_end);
+}
+
+bool GatewayProcess::awaits_cluster() const {
+  return !backend_.is_idle() || common_->scheduler.waiting() + common_->scheduler.under_way() > 0;
+}
+
+}  // namespace steward::sim

@@ -1,0 +1,70 @@
+// Runs the real gateway at one site while its clients are asking. It crashes, freezes, stops
+// gracefully and restarts. After the load it stops once its users have left. It does not move.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/gateways/site_backend.h"
+#include "sim/gateways/socket.h"
+
+namespace steward::gateway {
+class Common;
+struct Session;
+}  // namespace steward::gateway
+
+namespace steward::sim {
+
+class GatewayProcess {
+ public:
+  // `sender` is the number in that incarnation's requests. After a crash it may have lost any
+  // elements, and otherwise at most `most_lost`.
+  using OnEnd = std::function<void(std::uint64_t sender, std::optional<std::size_t> most_lost)>;
+
+  // Both references outlive it.
+  GatewayProcess(const Environment& environment, SiteClients& clients, Random random);
+
+  const Environment& env() const { return env_; }
+  SiteClients& clients() const { return clients_; }
+  SiteBackend& backend() { return backend_; }
+  void on_end(OnEnd listener) { on_end_ = std::move(listener); }
+
+  bool is_running() const { return common_ != nullptr; }
+  bool is_listening() const;
+  std::uint64_t incarnation() const { return incarnation_; }
+  // It must be listening. No other connection has had this address.
+  std::shared_ptr<Socket> connect(std::string address, Socket::Listener listener);
+
+  // Checks use these to know when a user must have been told something.
+  const gateway::Session* session_of(const std::string& address) const;  // It may be null.
+  std::uint64_t log_position() const;
+  std::uint64_t rules_version() const;
+  bool has_passed_on(std::uint64_t log_end) const;
+  bool awaits_cluster() const;
+
+ private:
+  void tick();
+  void start();
+  void draw_fault();
+  void stop(Duration patience);
+  void end(std::optional<std::size_t> most_lost);
+  void tell(const std::string& what) const;
+
+  const Environment& env_;
+  SiteClients& clients_;
+  Random random_;
+  VirtualHost host_;
+  SiteBackend backend_;
+  OnEnd on_end_;
+  std::uint64_t incarnation_ = 0;
+  Duration delay_{0};  // All its sockets have the same, so that requests arrive together.
+  std::vector<std::shared_ptr<Socket>> sockets_;
+  std::shared_ptr<gateway::Common> common_;
+};
+
+}  // namespace steward::sim

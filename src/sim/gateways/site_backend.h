@@ -1,0 +1,58 @@
+// The backend of a simulated gateway, which is the first client process of its site. That client
+// outlives the gateway, so the updates of a gateway that has crashed may still be executed. It does
+// not move.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+
+#include "client/connect/backend.h"
+#include "sim/gateways/virtual_host.h"
+#include "sim/workloads/site_clients.h"
+
+namespace steward::sim {
+
+class SiteBackend final : public connect::Backend {
+ public:
+  // It is called when an update leaves. What it returns, if anything, gets the result just before
+  // the gateway does.
+  using Observer = std::function<SiteClients::Done(const Bytes& payload)>;
+
+  SiteBackend(SiteClients& clients, VirtualHost& host, Random random)
+      : clients_(clients), host_(host), random_(random) {}
+
+  void submit(Bytes payload, bool packed, Callback done) override;
+  void submit_without_deadline(Bytes payload, bool packed, Callback done) override;
+  void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
+  void await_signal(wire::SignalWait wait, Callback done) override;
+  bool takes_packs() override { return clients_.takes_packs(); }
+  bool is_wide() const override { return clients_.config().sites.size() > 1; }
+  std::optional<bool> keeps_graph() const override {
+    return clients_.config().accountability.enabled;
+  }
+  std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
+
+  // A new gateway begins, which hears nothing of the requests of earlier ones.
+  void restart(Duration deadline);
+  void observe(Observer observer) { observers_.push_back(std::move(observer)); }
+  bool is_idle() const { return open_ == 0; }
+  // It counts this gateway's requests without a deadline whose results the servers no longer had.
+  std::size_t evicted_results() const { return evicted_results_; }
+
+ private:
+  void send(SiteClients::Request request, Callback done);
+  SiteClients::Completed delayed(SiteClients::Completed completed);
+
+  SiteClients& clients_;
+  VirtualHost& host_;
+  Random random_;
+  std::vector<Observer> observers_;
+  Duration deadline_{0};
+  std::uint64_t incarnation_ = 0;
+  std::size_t open_ = 0;
+  std::size_t evicted_results_ = 0;
+  Sequence newest_ = 0;
+  Sequence floor_ = 0;  // A new process would learn it from the servers (client/read_floor.h).
+};
+
+}  // namespace steward::sim
