@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "crypto/sha256.h"
+#include "service/kv/watch.h"
 #include "sim/checks/naive_store.h"
 
 namespace steward::sim {
@@ -259,10 +260,11 @@ NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
                                                   const kv::Request& request) {
   const kv::Request permitted =
       model_ == nullptr ? request : model_->permitted_part(author.client, request);
-  Effect effect{
-      run_in_store(author, request.SerializeAsString()),
-      keys_of(permitted, {"GET", "EXISTS", "exists", "INCR", "WATCH", "GETDEL", "DELIFEQ"}),
-      {}};
+  Effect effect{run_in_store(author, request.SerializeAsString()),
+                keys_of(permitted, {"GET", "EXISTS", "exists", "INCR", "GETDEL", "DELIFEQ"}),
+                {}};
+  // WATCH tells a user nothing. Its keys are read by the transaction whose fate they decide.
+  for (const Bytes& watch : request.watches()) effect.reads.emplace(kv::Watch::decode(watch).key);
   kv::Response response;
   STEWARD_CHECK(response.ParseFromString(effect.result));
   for (int i = 0; i < request.commands_size(); ++i) {
