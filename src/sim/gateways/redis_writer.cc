@@ -62,7 +62,12 @@ void RedisWriter::allow_scripts() {
   order.mutable_allow()->set_all(true);
   kv::Request request;
   request.set_script_order(order.SerializeAsString());
-  process().clients().submit(request.SerializeAsString(), [](const Result<Bytes>& /*result*/) {});
+  // Before cluster version 8, a cluster with a graph understands only wrapped requests.
+  audit::Request wrapped;
+  wrapped.set_service(request.SerializeAsString());
+  const bool has_graph = process().clients().config().accountability.enabled;
+  process().clients().submit(has_graph ? wrapped.SerializeAsString() : wrapped.service(),
+                             [](const Result<Bytes>& /*result*/) {});
 }
 
 Bytes RedisWriter::own_key(const char* kind) const {
