@@ -11,8 +11,8 @@
 
 #include "common/check.h"
 #include "service/audit/audited_service.h"
-#include "service/audit/provenance.h"
-#include "service/kv/kv_store.h"
+#include "service/exchange/provenance.h"
+#include "service/store/kv_store.h"
 
 namespace steward::audit {
 namespace {

@@ -6,7 +6,7 @@
 // store in memory, whose keys all have deadlines. The exit code is 1 if a script has taken over
 // 100 ms of processor time without touching a key, or over three seconds otherwise. Commands are
 // cheap for their time, because a script keeps the room that cluster version 7 gave it, such as
-// 21,000 deletions (service/kv/script_room_test.cc).
+// 21,000 deletions (service/store/script_room_test.cc).
 
 #include <fmt/core.h>
 
@@ -27,12 +27,12 @@
 
 #include "common/check.h"
 #include "script_shapes.h"
-#include "service/kv/command_table.h"
-#include "service/kv/keyspace.h"
-#include "service/kv/request_runner.h"
-#include "service/kv/request_trace.h"
-#include "service/kv/script_store.h"
+#include "service/commands/command_table.h"
+#include "service/commands/request_trace.h"
+#include "service/commands/script_store.h"
+#include "service/data/keyspace.h"
 #include "service/script/interpreter.h"
+#include "service/store/request_runner.h"
 
 namespace steward::script {
 namespace {

@@ -5,8 +5,8 @@
 #include "fuzz/input.h"
 #include "fuzz/kv_text.h"
 #include "service/audit/audited_service.h"
-#include "service/audit/provenance.h"
-#include "service/kv/kv_store.h"
+#include "service/exchange/provenance.h"
+#include "service/store/kv_store.h"
 #include "service/testing/as_a_server.h"
 #include "wire/limits.h"
 

@@ -3,7 +3,7 @@
 // Inputs that start with an odd byte are such pages themselves.
 #include "fuzz/input.h"
 #include "fuzz/kv_text.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "service/testing/new_store.h"
 #include "wire/limits.h"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/bytes.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::fuzz {
 

@@ -18,8 +18,8 @@
 #include "protocol/site/site_vote.h"
 #include "server/state/page_set.h"
 #include "server/step/store_layout.h"
-#include "service/kv/kv.pb.h"
-#include "service/kv/kv_store.h"
+#include "service/request/kv.pb.h"
+#include "service/store/kv_store.h"
 #include "wire/pace.pb.h"
 
 namespace steward::fuzz {

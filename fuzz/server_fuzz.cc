@@ -9,7 +9,7 @@
 #include "fuzz/hostile_peer.h"
 #include "fuzz/input.h"
 #include "server/replica/server.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "storage/testing/memory_store.h"
 #include "wire/client.pb.h"
 #include "wire/pace.pb.h"

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "gateway/local_commands.h"
-#include "service/kv/command_table.h"
-#include "service/kv/reply.h"
+#include "service/commands/command_table.h"
+#include "service/request/reply.h"
 
 namespace steward::gateway {
 namespace {

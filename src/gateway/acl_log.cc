@@ -7,8 +7,8 @@
 
 #include "common/time.h"
 #include "gateway/describe.h"
-#include "service/kv/command_table.h"
-#include "service/kv/reply.h"
+#include "service/commands/command_table.h"
+#include "service/request/reply.h"
 
 namespace steward::gateway {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "gateway/fan_out.h"
-#include "service/collections/blocking.h"
-#include "service/kv/command_table.h"
+#include "service/commands/command_table.h"
+#include "service/request/blocking.h"
 
 namespace steward::gateway {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "gateway/popped_elements.h"
 #include "gateway/session.h"
-#include "service/kv/command_spec.h"
+#include "service/request/command_spec.h"
 
 namespace steward::gateway {
 

@@ -8,7 +8,7 @@
 
 #include "common/bytes.h"
 #include "crypto/secret.h"
-#include "service/kv/key_hash.h"
+#include "service/request/key_hash.h"
 
 namespace steward::gateway {
 namespace {

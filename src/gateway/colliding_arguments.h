@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::gateway {
 

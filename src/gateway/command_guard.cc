@@ -1,7 +1,7 @@
 #include "gateway/command_guard.h"
 
 #include "gateway/logins.h"
-#include "service/kv/command_table.h"
+#include "service/commands/command_table.h"
 #include "service/messages/topic_limits.h"
 
 namespace steward::gateway {

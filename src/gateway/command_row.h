@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "common/bytes.h"
-#include "service/kv/command_spec.h"
 #include "service/messages/messages.pb.h"
+#include "service/request/command_spec.h"
 
 namespace steward::gateway {
 

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "service/kv/command_table.h"
-#include "service/kv/glob.h"
-#include "service/kv/reply.h"
+#include "service/commands/command_table.h"
 #include "service/messages/keyspace_events.h"
+#include "service/request/glob.h"
+#include "service/request/reply.h"
 
 namespace steward::gateway {
 namespace {

@@ -9,9 +9,9 @@
 #include "gateway/replies.h"
 #include "gateway/round_limits.h"
 #include "gateway/selection.h"
-#include "service/kv/command_table.h"
-#include "service/kv/reply.h"
-#include "service/kv/request_limits.h"
+#include "service/commands/command_table.h"
+#include "service/request/reply.h"
+#include "service/request/request_limits.h"
 
 namespace steward::gateway {
 namespace {

@@ -12,7 +12,7 @@
 #include "common/wall_clock.h"
 #include "gateway/connection.h"
 #include "gateway/testing/idle_host.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "service/testing/new_store.h"
 
 namespace steward::gateway {

@@ -17,8 +17,8 @@
 #include <utility>
 #include <vector>
 
-#include "service/kv/key_type.h"
-#include "service/messages/follower.h"
+#include "service/exchange/follower.h"
+#include "service/request/key_type.h"
 
 namespace steward::gateway {
 

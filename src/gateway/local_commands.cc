@@ -7,10 +7,10 @@
 #include "gateway/describe.h"
 #include "gateway/login_commands.h"
 #include "gateway/selection.h"
-#include "service/kv/command_table.h"
-#include "service/kv/reply.h"
-#include "service/kv/rows.h"
-#include "service/kv/unsupported.h"
+#include "service/commands/command_table.h"
+#include "service/request/reply.h"
+#include "service/request/rows.h"
+#include "service/request/unsupported.h"
 
 namespace steward::gateway {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "client/connect/backend.h"
 #include "gateway/turns.h"
-#include "service/messages/follower.h"
+#include "service/exchange/follower.h"
 
 namespace steward::gateway {
 

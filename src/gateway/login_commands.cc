@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "service/kv/command_table.h"
-#include "service/kv/reply.h"
+#include "service/commands/command_table.h"
+#include "service/request/reply.h"
 
 namespace steward::gateway {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <deque>
 
-#include "service/collections/blocking.h"
-#include "service/kv/command_table.h"
+#include "service/commands/command_table.h"
+#include "service/request/blocking.h"
 #include "service/testing/guarded_store_case.h"
 
 namespace steward::gateway {

@@ -10,8 +10,8 @@
 #include "common/bytes.h"
 #include "common/result.h"
 #include "service/audit/audit.pb.h"
-#include "service/kv/key_type.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/key_type.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::gateway {
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "gateway/config_commands.h"
-#include "service/kv/checked_command.h"
-#include "service/kv/reply.h"
+#include "service/request/checked_command.h"
+#include "service/request/reply.h"
 
 namespace steward::gateway {
 

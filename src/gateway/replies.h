@@ -7,7 +7,7 @@
 #include "common/result.h"
 #include "gateway/describe.h"
 #include "gateway/resp.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::gateway {
 

@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "service/kv/reply.h"
+#include "service/request/reply.h"
 #include "wire/limits.h"
 
 namespace steward::gateway {

@@ -10,7 +10,7 @@
 #include "common/bytes.h"
 #include "gateway/command_row.h"
 #include "gateway/foreign.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "wire/limits.h"
 
 namespace steward::gateway {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/command_row.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::gateway {
 

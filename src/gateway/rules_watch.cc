@@ -4,7 +4,7 @@
 
 #include "common/log.h"
 #include "common/time.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::gateway {
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "gateway/asio_host.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::gateway {
 namespace {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "service/audit/views.h"
-#include "service/kv/command_table.h"
-#include "service/kv/reply.h"
+#include "service/commands/command_table.h"
+#include "service/request/reply.h"
 
 namespace steward::gateway {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "gateway/session.h"
-#include "service/kv/command_spec.h"
+#include "service/request/command_spec.h"
 
 namespace steward::gateway {
 

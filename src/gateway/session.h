@@ -21,7 +21,7 @@
 #include "gateway/watched_keys.h"
 #include "net/occasional_log.h"
 #include "service/audit/audit.pb.h"
-#include "service/kv/sender_clock.h"
+#include "service/exchange/sender_clock.h"
 
 namespace steward::gateway {
 

@@ -10,7 +10,7 @@
 #include "common/check.h"
 #include "gateway/resp.h"
 #include "gateway/watched_keys.h"
-#include "service/kv/request_limits.h"
+#include "service/request/request_limits.h"
 
 namespace steward::gateway {
 

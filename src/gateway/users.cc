@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "service/audit/account.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "gateway/round_author.h"
-#include "service/audit/provenance.h"
+#include "service/exchange/provenance.h"
 
 namespace steward::gateway {
 

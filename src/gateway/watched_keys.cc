@@ -1,7 +1,7 @@
 #include "gateway/watched_keys.h"
 
-#include "service/kv/reply.h"
-#include "service/kv/watch.h"
+#include "service/request/reply.h"
+#include "service/request/watch.h"
 
 namespace steward::gateway {
 namespace {

@@ -7,7 +7,7 @@
 #include <map>
 
 #include "common/bytes.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::gateway {
 

@@ -15,8 +15,8 @@
 #include "gateway/resp.h"
 #include "library/watches.h"
 #include "process/backend.h"
+#include "service/commands/command_table.h"
 #include "service/exchange/exchange.h"
-#include "service/kv/command_table.h"
 
 namespace steward {
 namespace {

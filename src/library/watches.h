@@ -14,7 +14,7 @@
 
 #include "gateway/asio_host.h"
 #include "gateway/log_follower.h"
-#include "service/audit/provenance.h"
+#include "service/exchange/provenance.h"
 #include "steward/client.h"
 
 namespace steward {

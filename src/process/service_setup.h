@@ -6,7 +6,7 @@
 
 #include "crypto/key_directory.h"
 #include "process/server_setup.h"
-#include "service/kv/key_hash.h"
+#include "service/request/key_hash.h"
 #include "steward/state_machine.h"
 
 namespace steward::process {

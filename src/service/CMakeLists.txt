@@ -1,46 +1,57 @@
-set(collections algebra_commands.cc blocking.cc collection.cc collection_call.cc
-  draft.cc hash_commands.cc list_commands.cc member_commands.cc node_store.cc ordered_tree.cc
-  pop_commands.cc scores.cc sorted_set_commands.cc tree_node.cc)
-list(TRANSFORM collections PREPEND collections/)
 steward_library(service
-  SOURCES audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
-    audit/order_words.cc audit/reserve.cc audit/conversion.cc
-    audit/request_form.cc audit/named_reads.cc audit/store_without_graph.cc
-    audit/audited_service.cc audit/history.cc audit/last_writers.cc audit/paged_log.cc
-    audit/provenance.cc audit/questions.cc audit/regeneration.cc kv/command_table.cc
-    kv/footprint.cc kv/glob.cc kv/keyspace.cc kv/kv_store.cc kv/legacy/paged_map.cc kv/reply.cc
-    kv/request_runner.cc kv/key_hash.cc audit/legacy/writer_buckets.cc
-    audit/execution_trace.cc kv/deadlines.cc kv/expiry_commands.cc kv/number_commands.cc
-    kv/key_commands.cc kv/script_commands.cc kv/script_store.cc
-    kv/admin_commands.cc kv/parsed_request.cc kv/call.cc kv/checked_command.cc kv/set_options.cc kv/unsupported.cc
-    kv/own_time.cc kv/request_timing.cc kv/sender_times.cc
-    kv/search_commands.cc kv/string_commands.cc kv/message_commands.cc
+  SOURCES
     access/access_rule.cc access/permit.cc access/rule_table.cc
-    messages/broker.cc messages/follower.cc messages/follower_table.cc messages/keyspace_events.cc
+    audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
+    audit/audited_service.cc audit/conversion.cc audit/execution_trace.cc audit/history.cc
+    audit/last_writers.cc audit/legacy/writer_buckets.cc audit/member_writers.cc
+    audit/named_reads.cc audit/order_words.cc audit/paged_log.cc audit/questions.cc
+    audit/regeneration.cc audit/request_form.cc audit/reserve.cc audit/store_without_graph.cc
+    commands/algebra_commands.cc commands/call.cc commands/collection_call.cc
+    commands/command_table.cc commands/expiry_commands.cc commands/hash_commands.cc
+    commands/key_commands.cc commands/list_commands.cc commands/member_commands.cc
+    commands/message_commands.cc commands/number_commands.cc commands/own_time.cc
+    commands/pop_commands.cc commands/script_commands.cc commands/script_store.cc
+    commands/search_commands.cc commands/set_options.cc commands/sorted_set_commands.cc
+    commands/string_commands.cc
+    data/collection.cc data/deadlines.cc data/draft.cc data/keyspace.cc data/legacy/paged_map.cc
+    data/node_store.cc data/ordered_tree.cc data/tree_node.cc
+    exchange/exchange.cc exchange/follower.cc exchange/keys_in_pieces.cc exchange/load.cc
+    exchange/provenance.cc exchange/request_timing.cc
+    messages/broker.cc messages/follower_table.cc messages/keyspace_events.cc
     messages/message_log.cc messages/publisher.cc messages/topic_index.cc messages/wild_parts.cc
-    audit/member_writers.cc kv/long_float.cc kv/member_footprint.cc kv/scan_options.cc
-    ${collections}
-    exchange/exchange.cc exchange/keys_in_pieces.cc exchange/load.cc
+    request/blocking.cc request/checked_command.cc request/glob.cc request/key_hash.cc
+    request/long_float.cc request/reply.cc request/scan_options.cc request/scores.cc
+    request/unsupported.cc
+    store/admin_commands.cc store/footprint.cc store/kv_store.cc store/member_footprint.cc
+    store/parsed_request.cc store/request_runner.cc store/sender_times.cc
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
   HEADERS wire JOINED)
 # Its header takes long to compile.
-set_source_files_properties(kv/long_float.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-steward_proto(steward_service audit/audit.proto kv/kv.proto access/access.proto
+set_source_files_properties(request/long_float.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+steward_proto(steward_service audit/audit.proto request/kv.proto access/access.proto
   messages/messages.proto)
-steward_test(service SOURCES audit/audited_service_test.cc audit/forgetting_test.cc audit/reserve_test.cc
-    audit/hash_collision_test.cc audit/paged_log_test.cc audit/records_test.cc kv/glob_test.cc
-    kv/kv_store_test.cc kv/legacy/paged_map_test.cc audit/refused_writes_test.cc audit/exposure_test.cc
-    audit/history_in_records_test.cc kv/request_runner_test.cc kv/keyspace_test.cc
-    kv/own_time_test.cc kv/request_timing_test.cc kv/sender_times_test.cc
-    kv/expiry_test.cc audit/deadlines_and_scripts_test.cc audit/request_form_test.cc
+steward_test(service
+  SOURCES
+    audit/audited_service_test.cc audit/deadlines_and_scripts_test.cc audit/exposure_test.cc
+    audit/forgetting_test.cc audit/hash_collision_test.cc audit/history_in_records_test.cc
+    audit/paged_log_test.cc audit/records_test.cc audit/refused_writes_test.cc
+    audit/request_form_test.cc audit/reserve_test.cc
+    data/keyspace_test.cc data/legacy/paged_map_test.cc
+    exchange/request_timing_test.cc
+    request/glob_test.cc
+    store/expiry_test.cc store/kv_store_test.cc store/own_time_test.cc store/request_runner_test.cc
+    store/sender_times_test.cc
   DEPS steward_service HEADERS wire JOINED
   CI HistoryInRecords.IsEqualAtAServer* SharesTest.PagesFollowFromTheOrderAlone
     TimedStore.NoWriteRepliesWithMoreThanOneValue)
 steward_test(guarded_store
-  SOURCES access/permit_test.cc audit/live_store_test.cc messages/broker_test.cc
-    messages/wild_parts_test.cc kv/checked_command_test.cc kv/store_parts_test.cc
+  SOURCES
+    access/permit_test.cc
+    audit/live_store_test.cc audit/member_writers_test.cc
+    data/ordered_tree_test.cc
     exchange/exchange_test.cc
-    audit/member_writers_test.cc collections/collection_call_test.cc collections/ordered_tree_test.cc
+    messages/broker_test.cc messages/wild_parts_test.cc
+    store/checked_command_test.cc store/collection_call_test.cc store/store_parts_test.cc
   DEPS steward_service HEADERS wire JOINED)
-steward_test(script_room SOURCES kv/script_room_test.cc DEPS steward_service HEADERS wire
+steward_test(script_room SOURCES store/script_room_test.cc DEPS steward_service HEADERS wire
   SOAK *.IsAsRecorded*)

@@ -4,7 +4,7 @@
 
 #include "service/audit/audited_service.h"
 #include "service/audit/store_without_graph.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "sim/checks/naive_account.h"
 #include "sim/exemptions.h"
 

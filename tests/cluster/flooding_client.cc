@@ -8,7 +8,7 @@
 #include "client/client.h"
 #include "net/client_channel.h"
 #include "process/own_client.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward {
 namespace {

@@ -10,8 +10,8 @@
 #include "process/options.h"
 #include "process/service_setup.h"
 #include "service/built_in.h"
-#include "service/kv/kv.pb.h"
 #include "service/messages/messages.pb.h"
+#include "service/request/kv.pb.h"
 #include "steward/state_machine.h"
 
 namespace steward {

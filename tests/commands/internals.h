@@ -9,8 +9,8 @@
 #include "gateway/connection.h"
 #include "gateway/testing/idle_host.h"
 #include "service/audit/audited_service.h"
-#include "service/kv/command_table.h"
-#include "service/kv/footprint.h"
+#include "service/commands/command_table.h"
+#include "service/store/footprint.h"
 #include "service/testing/new_store.h"
 #include "transcript.h"
 

@@ -5,7 +5,7 @@
 
 #include "differential_pair.h"
 #include "gateway/outstanding_pops.h"
-#include "service/kv/command_table.h"
+#include "service/commands/command_table.h"
 #include "twin_fixture.h"
 
 namespace steward::test {

@@ -2,7 +2,7 @@
 
 #include "common/wall_clock.h"
 #include "comparison.h"
-#include "service/kv/command_table.h"
+#include "service/commands/command_table.h"
 #include "twin_fixture.h"
 
 namespace steward::test {

@@ -3,7 +3,7 @@
 #include <bit>
 #include <cstdlib>
 
-#include "service/kv/command_table.h"
+#include "service/commands/command_table.h"
 
 namespace steward::test {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

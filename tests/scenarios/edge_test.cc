@@ -5,7 +5,7 @@
 #include "protocol/site/logical_machine.h"
 #include "server/state/execution.h"
 #include "server/state/transfer/state_donor.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
 

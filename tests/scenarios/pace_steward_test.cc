@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "pace_case.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/attacks/adversary.h"
 #include "sim/testing/world_case.h"
 #include "wire/hierarchy.pb.h"

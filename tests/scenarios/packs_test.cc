@@ -2,7 +2,7 @@
 // (docs/protocols/clients.md#client-side-batching).
 #include <gtest/gtest.h>
 
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
 #include "wire/pack.h"

@@ -1,8 +1,8 @@
 // Changes of the configuration that meet a fault, an upgrade or a regeneration at the worst moment.
 #include "reconfiguration.h"
 #include "service/audit/audited_service.h"
-#include "service/kv/kv.pb.h"
-#include "service/kv/kv_store.h"
+#include "service/request/kv.pb.h"
+#include "service/store/kv_store.h"
 #include "sim/attacks/attacks.h"
 #include "wire/pack.h"
 

@@ -2,7 +2,7 @@
 // not follow the rules.
 #include "common/rules_field.h"
 #include "reconfiguration.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "wire/sessions.h"
 
 namespace steward::sim {

@@ -3,7 +3,7 @@
 // other.
 #include <gtest/gtest.h>
 
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/attacks/attacks.h"
 #include "sim/testing/world_case.h"
 

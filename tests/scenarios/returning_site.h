@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "service/audit/provenance.h"
-#include "service/kv/kv.pb.h"
+#include "service/exchange/provenance.h"
+#include "service/request/kv.pb.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
 

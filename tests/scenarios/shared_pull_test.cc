@@ -7,7 +7,7 @@
 #include <string>
 
 #include "reconfiguration.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::sim {
 namespace {

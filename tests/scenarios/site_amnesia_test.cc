@@ -4,7 +4,7 @@
 
 #include "client/client.h"
 #include "protocol/site/site_vote.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/testing/clusters.h"
 #include "sim/testing/violations.h"
 #include "sim/world.h"

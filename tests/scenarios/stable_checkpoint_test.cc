@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/faults/lost_voter.h"
 #include "sim/testing/world_case.h"
 

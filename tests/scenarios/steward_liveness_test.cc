@@ -4,7 +4,7 @@
 
 #include "client/client.h"
 #include "crypto/merkle.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/checks/steward_words.h"
 #include "sim/testing/violations.h"
 #include "sim/testing/world_case.h"

@@ -12,7 +12,7 @@
 #include "protocol/agreement/reader.h"
 #include "server/ordering/testing/introduced_site.h"
 #include "server/step/store_layout.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
 #include "storage/testing/memory_store.h"

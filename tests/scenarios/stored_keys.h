@@ -7,7 +7,7 @@
 #include <string>
 
 #include "service/audit/audit.pb.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/faults/bit_rot.h"
 #include "sim/testing/world_case.h"
 #include "wire/record_health.h"

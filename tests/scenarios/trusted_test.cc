@@ -1,6 +1,6 @@
 // Sites with trusted nodes while their executors misbehave, lag or fail.
 #include "server/trusted/pace.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/testing/violations.h"
 #include "trusted_case.h"
 

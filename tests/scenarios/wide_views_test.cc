@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/run.h"
 #include "sim/testing/clusters.h"
 

@@ -9,8 +9,8 @@
 #include "crypto/password_hash.h"
 #include "gateway/local_commands.h"
 #include "service/access/access_rule.h"
-#include "service/kv/command_table.h"
-#include "service/kv/unsupported.h"
+#include "service/commands/command_table.h"
+#include "service/request/unsupported.h"
 
 namespace steward::cli {
 namespace {

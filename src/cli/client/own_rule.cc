@@ -4,7 +4,7 @@
 #include "cli/client/site_client.h"
 #include "service/access/rule_table.h"
 #include "service/exchange/exchange.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::cli {
 

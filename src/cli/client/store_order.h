@@ -3,7 +3,7 @@
 
 #include "cli/client/site_client.h"
 #include "common/result.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::cli {
 

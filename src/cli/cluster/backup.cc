@@ -30,7 +30,7 @@
 #include "process/output.h"
 #include "service/access/rule_table.h"
 #include "service/exchange/exchange.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::cli {
 namespace {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "service/kv/key_type.h"
+#include "service/request/key_type.h"
 
 namespace steward::cli {
 

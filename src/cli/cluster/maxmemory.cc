@@ -9,8 +9,8 @@
 #include "config/units.h"
 #include "process/exit_code.h"
 #include "process/options.h"
-#include "service/kv/kv.pb.h"
 #include "service/messages/messages.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::cli {
 namespace {

@@ -8,9 +8,9 @@
 #include "cli/client/store_order.h"
 #include "cli/commands.h"
 #include "process/exit_code.h"
-#include "service/kv/kv.pb.h"
 #include "service/messages/keyspace_events.h"
 #include "service/messages/messages.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::cli {
 namespace {

@@ -111,7 +111,7 @@ Status finish_move(SiteClient& client, const SiteClientOptions& options,
 }
 
 // A raise cannot be undone, so the operator learns beforehand what it takes away. The figures come
-// from service/kv/script_room_test.cc.
+// from service/store/script_room_test.cc.
 void warn_of_losses(const std::map<ServerId, wire::ClientMessage>& statuses) {
   const auto loses_room = [](const auto& status) {
     const Rules rules(status.second.status_reply().rules());

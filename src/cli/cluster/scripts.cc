@@ -8,8 +8,8 @@
 #include "cli/client/store_order.h"
 #include "cli/commands.h"
 #include "process/exit_code.h"
-#include "service/kv/command_table.h"
-#include "service/kv/script_store.h"
+#include "service/commands/command_table.h"
+#include "service/commands/script_store.h"
 
 namespace steward::cli {
 namespace {

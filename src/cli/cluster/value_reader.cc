@@ -5,7 +5,7 @@
 
 #include "cli/client/presentable.h"
 #include "cli/cluster/command_file.h"
-#include "service/kv/reply.h"
+#include "service/request/reply.h"
 #include "wire/limits.h"
 
 namespace steward::cli {

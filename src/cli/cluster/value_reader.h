@@ -12,8 +12,8 @@
 
 #include "common/bytes.h"
 #include "common/result.h"
-#include "service/kv/key_type.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/key_type.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::cli {
 

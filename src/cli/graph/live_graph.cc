@@ -14,7 +14,7 @@
 #include "process/options.h"
 #include "service/access/rule_table.h"
 #include "service/audit/account.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::cli {
 namespace {

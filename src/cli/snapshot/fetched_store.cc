@@ -11,7 +11,7 @@
 #include "process/service_setup.h"
 #include "server/state/page_keys.h"
 #include "service/audit/state_layout.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "storage/records/tree.h"
 #include "wire/restore.pb.h"
 

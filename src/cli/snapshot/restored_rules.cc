@@ -14,7 +14,7 @@
 #include "net/link_word.h"
 #include "process/output.h"
 #include "server/state/page_keys.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 
 namespace steward::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include "process/service_setup.h"
 #include "server/state/page_keys.h"
 #include "service/audit/state_layout.h"
-#include "service/kv/keyspace.h"
+#include "service/data/keyspace.h"
 #include "wire/restore.pb.h"
 
 namespace steward::cli {

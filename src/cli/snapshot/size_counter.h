@@ -7,7 +7,7 @@
 #include "cli/snapshot/snapshot_info.h"
 #include "crypto/key_directory.h"
 #include "server/state/backup/snapshot_walk.h"
-#include "service/kv/key_hash.h"
+#include "service/request/key_hash.h"
 #include "steward/cluster_config.h"
 
 namespace steward::cli {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "service/kv/glob.h"
-#include "service/kv/words.h"
+#include "service/request/glob.h"
+#include "service/request/words.h"
 #include "wire/limits.h"
 
 namespace steward::kv {

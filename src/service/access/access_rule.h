@@ -10,7 +10,7 @@
 #include "common/bytes.h"
 #include "common/result.h"
 #include "service/access/access.pb.h"
-#include "service/kv/command_spec.h"
+#include "service/request/command_spec.h"
 
 namespace steward::kv {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "service/kv/glob.h"
-#include "service/kv/words.h"
+#include "service/request/glob.h"
+#include "service/request/words.h"
 
 namespace steward::kv {
 namespace {

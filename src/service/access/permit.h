@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "service/access/access_rule.h"
-#include "service/kv/checked_command.h"
+#include "service/request/checked_command.h"
 
 namespace steward::kv {
 

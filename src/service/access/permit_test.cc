@@ -1,8 +1,8 @@
 #include <set>
 
 #include "crypto/password_hash.h"
-#include "service/kv/command_table.h"
-#include "service/kv/watch.h"
+#include "service/commands/command_table.h"
+#include "service/request/watch.h"
 #include "service/testing/guarded_store_case.h"
 
 namespace steward::kv {

@@ -6,7 +6,7 @@
 
 #include "common/probe.h"
 #include "service/access/permit.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::kv {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "common/check.h"
-#include "service/kv/glob.h"
-#include "service/kv/words.h"
+#include "service/request/glob.h"
+#include "service/request/words.h"
 #include "wire/limits.h"
 
 namespace steward::kv {

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "service/access/permit.h"
-#include "service/kv/store_part.h"
+#include "service/data/store_part.h"
 
 namespace steward::kv {
 

@@ -6,7 +6,7 @@
 #include "crypto/sha256.h"
 #include "service/audit/audit.pb.h"
 #include "service/audit/state_layout.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 
 namespace steward::audit {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "service/audit/regeneration.h"
-#include "service/audit/touched.h"
+#include "service/store/touched.h"
 
 namespace steward::audit {
 

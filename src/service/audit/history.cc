@@ -5,7 +5,7 @@
 
 #include "common/check.h"
 #include "service/audit/views.h"
-#include "service/kv/footprint.h"
+#include "service/store/footprint.h"
 #include "wire/limits.h"
 
 namespace steward::audit {

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "service/audit/legacy/writer_buckets.h"
-#include "service/audit/touched.h"
-#include "service/kv/keyspace.h"
+#include "service/data/keyspace.h"
+#include "service/store/touched.h"
 #include "steward/state_machine.h"
 
 namespace steward::audit {

@@ -2,7 +2,7 @@
 
 #include "common/probe.h"
 #include "common/varint.h"
-#include "service/kv/key_hash.h"
+#include "service/request/key_hash.h"
 
 namespace steward::audit {
 namespace {

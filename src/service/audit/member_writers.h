@@ -8,7 +8,7 @@
 #include <set>
 
 #include "accountability/graph.h"
-#include "service/audit/touched.h"
+#include "service/store/touched.h"
 
 namespace steward::audit {
 

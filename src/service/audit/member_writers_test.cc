@@ -1,5 +1,5 @@
 #include "service/audit/testing/audited_service_case.h"
-#include "service/kv/key_hash.h"
+#include "service/request/key_hash.h"
 
 namespace steward::audit {
 namespace {

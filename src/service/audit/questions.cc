@@ -4,7 +4,7 @@
 
 #include "accountability/explanation.h"
 #include "service/audit/regeneration.h"
-#include "service/kv/footprint.h"
+#include "service/store/footprint.h"
 
 namespace steward::audit {
 namespace {

@@ -9,7 +9,7 @@
 #include "service/audit/account.h"
 #include "service/audit/last_writers.h"
 #include "service/audit/paged_log.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 
 namespace steward::audit {
 

@@ -3,7 +3,7 @@
 #include <google/protobuf/io/coded_stream.h>
 
 #include "common/probe.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "wire/limits.h"
 
 namespace steward::audit {

@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "service/kv/store_part.h"
+#include "service/data/store_part.h"
 #include "steward/state_machine.h"
 
 namespace steward::audit {

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 
 namespace steward::audit {
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "service/access/rule_table.h"
-#include "service/kv/command_table.h"
-#include "service/kv/reply.h"
-#include "service/kv/request_runner.h"
+#include "service/commands/command_table.h"
+#include "service/request/reply.h"
+#include "service/store/request_runner.h"
 #include "wire/limits.h"
 
 namespace steward::kv {

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "service/access/access.pb.h"
-#include "service/audit/provenance.h"
 #include "service/exchange/keys_in_pieces.h"
 #include "service/exchange/load.h"
+#include "service/exchange/provenance.h"
+#include "service/exchange/request_timing.h"
 #include "service/exchange/reservation.h"
-#include "service/kv/request_timing.h"
 
 namespace steward::kv {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "service/kv/command_table.h"
+#include "service/commands/command_table.h"
 #include "service/testing/guarded_store_case.h"
 
 namespace steward::kv {

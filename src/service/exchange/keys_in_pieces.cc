@@ -1,6 +1,6 @@
 #include "service/exchange/keys_in_pieces.h"
 
-#include "service/kv/reply.h"
+#include "service/request/reply.h"
 #include "wire/limits.h"
 
 namespace steward::kv {

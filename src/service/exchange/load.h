@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "service/kv/checked_command.h"
+#include "service/request/checked_command.h"
 
 namespace steward::kv {
 

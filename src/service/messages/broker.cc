@@ -7,8 +7,8 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "service/kv/request_limits.h"
 #include "service/messages/topic_limits.h"
+#include "service/request/request_limits.h"
 #include "wire/signals.h"
 
 namespace steward::kv {

@@ -9,7 +9,7 @@
 
 #include "common/time.h"
 #include "service/access/rule_table.h"
-#include "service/kv/store_part.h"
+#include "service/data/store_part.h"
 #include "service/messages/follower_table.h"
 #include "service/messages/keyspace_events.h"
 #include "service/messages/message_log.h"

@@ -1,4 +1,4 @@
-#include "service/kv/glob.h"
+#include "service/request/glob.h"
 #include "service/testing/guarded_store_case.h"
 
 namespace steward::kv {

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "service/kv/command_spec.h"
-#include "service/kv/keyspace.h"
-#include "service/kv/write_observer.h"
+#include "service/data/keyspace.h"
+#include "service/data/write_observer.h"
 #include "service/messages/broker.h"
+#include "service/request/command_spec.h"
 
 namespace steward::kv {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
-#include "service/kv/glob.h"
 #include "service/messages/keyspace_events.h"
+#include "service/request/glob.h"
 
 namespace steward::kv {
 namespace {

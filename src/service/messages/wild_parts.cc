@@ -4,7 +4,7 @@
 #include <set>
 
 #include "common/probe.h"
-#include "service/kv/glob.h"
+#include "service/request/glob.h"
 
 namespace steward::kv {
 namespace {

@@ -23,7 +23,7 @@ constexpr std::uint64_t kPricePerCommand = 1024;
 constexpr std::uint64_t kPricePerElement = 128;
 // A script also pays for counted work when it builds a command and receives the reply. With
 // Feature::kOrdinaryScriptPrices, these discounts make up for that work, so that ordinary commands
-// cost no more than they do without Feature::kCountedScriptWork (kv/script_room_test.cc).
+// cost no more than they do without Feature::kCountedScriptWork (store/script_room_test.cc).
 constexpr std::uint64_t kDiscountPerCommand = 384;
 constexpr std::uint64_t kDiscountPerElement = 32;
 constexpr int kMostNesting = 32;

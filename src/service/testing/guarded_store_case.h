@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "service/messages/follower.h"
+#include "service/exchange/follower.h"
 #include "service/testing/new_store.h"
 
 namespace steward::kv {

@@ -1,7 +1,7 @@
 // The key-value service as a server of a new cluster has it, for tests.
 #pragma once
 
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "service/testing/as_a_server.h"
 
 namespace steward::kv {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "common/probe.h"
-#include "service/kv/kv.pb.h"
 #include "service/messages/messages.pb.h"
+#include "service/request/kv.pb.h"
 #include "wire/signals.h"
 
 namespace steward::sim {

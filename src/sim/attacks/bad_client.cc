@@ -2,7 +2,7 @@
 
 #include "client/client.h"
 #include "service/audit/audit.pb.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::sim {
 namespace {

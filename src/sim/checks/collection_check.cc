@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/probe.h"
-#include "service/kv/reply.h"
+#include "service/request/reply.h"
 #include "sim/workloads/collection_commands.h"
 
 namespace steward::sim {

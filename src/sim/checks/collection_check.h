@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "sim/checks/job_ledger.h"
 #include "sim/checks/naive_collection.h"
 

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "service/exchange/exchange.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/checks/liveness.h"
 #include "sim/exemptions.h"
 

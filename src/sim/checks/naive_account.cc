@@ -7,7 +7,7 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "crypto/sha256.h"
-#include "service/kv/watch.h"
+#include "service/request/watch.h"
 #include "sim/checks/naive_store.h"
 
 namespace steward::sim {

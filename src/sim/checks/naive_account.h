@@ -14,7 +14,7 @@
 
 #include "service/audit/audit.pb.h"
 #include "service/built_in.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "sim/checks/naive_members.h"
 
 namespace steward::sim {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "service/kv/key_hash.h"
+#include "service/request/key_hash.h"
 #include "wire/sessions.h"
 
 namespace steward::sim {

@@ -17,7 +17,7 @@
 
 #include "common/time.h"
 #include "crypto/key_directory.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/checks/naive_rules.h"
 
 namespace steward::sim {

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "service/exchange/exchange.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/attacks/attacks_pace.h"
 #include "sim/checks/liveness.h"
 #include "sim/exemptions.h"

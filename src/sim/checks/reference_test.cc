@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 #include "sim/testing/clusters.h"
 #include "sim/world.h"
 

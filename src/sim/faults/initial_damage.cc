@@ -8,7 +8,7 @@
 
 #include "common/probe.h"
 #include "service/exchange/exchange.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/checks/liveness.h"
 #include "sim/faults/bit_rot.h"
 

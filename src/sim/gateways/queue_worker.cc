@@ -4,7 +4,7 @@
 
 #include "common/probe.h"
 #include "gateway/session.h"
-#include "service/kv/request_timing.h"
+#include "service/exchange/request_timing.h"
 #include "sim/workloads/collection_commands.h"
 
 namespace steward::sim {

@@ -7,8 +7,8 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "service/kv/reply.h"
-#include "service/kv/request_runner.h"
+#include "service/request/reply.h"
+#include "service/store/request_runner.h"
 
 namespace steward::sim {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "common/probe.h"
-#include "service/kv/kv_store.h"
+#include "service/store/kv_store.h"
 
 namespace steward::sim {
 namespace {

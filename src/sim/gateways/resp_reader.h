@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "common/bytes.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::sim {
 

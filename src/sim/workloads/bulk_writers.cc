@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "service/exchange/exchange.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "service/kv/reply.h"
+#include "service/request/reply.h"
 #include "sim/workloads/collection_commands.h"
 
 namespace steward::sim {

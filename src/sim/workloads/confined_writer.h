@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "service/audit/provenance.h"
+#include "service/exchange/provenance.h"
 #include "sim/checks/naive_store.h"
 #include "sim/workloads/site_clients.h"
 

@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include "service/messages/follower.h"
+#include "service/exchange/follower.h"
 #include "sim/checks/subscriber_check.h"
 #include "sim/workloads/confined_writer.h"
 

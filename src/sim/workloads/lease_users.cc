@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "common/probe.h"
-#include "service/kv/command_table.h"
-#include "service/kv/request_runner.h"
+#include "service/commands/command_table.h"
+#include "service/store/request_runner.h"
 #include "wire/pack.h"
 
 namespace steward::sim {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "service/exchange/exchange.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/checks/failover_bound.h"
 
 namespace steward::sim {

@@ -9,7 +9,7 @@
 #include "service/access/access.pb.h"
 #include "service/built_in.h"
 #include "service/exchange/exchange.h"
-#include "service/kv/kv.pb.h"
+#include "service/request/kv.pb.h"
 #include "sim/checks/naive_account.h"
 #include "wire/batch.h"
 

@@ -12,7 +12,7 @@
 
 #include "client/client.h"
 #include "client/epoch_watch.h"
-#include "service/audit/provenance.h"
+#include "service/exchange/provenance.h"
 #include "sim/cluster/machine.h"
 
 namespace steward::sim {

@@ -5,7 +5,7 @@
 
 #include "server/state/page_keys.h"
 #include "server/state/testing/kv_state.h"
-#include "service/kv/watch.h"
+#include "service/request/watch.h"
 #include "storage/records/tree.h"
 
 namespace steward::state {

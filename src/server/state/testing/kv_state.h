@@ -8,9 +8,9 @@
 #include "server/state/execution.h"
 #include "server/state/transfer/state_donor.h"
 #include "service/audit/audited_service.h"
-#include "service/audit/provenance.h"
-#include "service/kv/kv.pb.h"
-#include "service/kv/kv_store.h"
+#include "service/exchange/provenance.h"
+#include "service/request/kv.pb.h"
+#include "service/store/kv_store.h"
 #include "wire/batch.h"
 
 namespace steward::state::testing {

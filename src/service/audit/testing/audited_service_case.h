@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "service/audit/audited_service.h"
-#include "service/audit/provenance.h"
-#include "service/kv/kv_store.h"
+#include "service/exchange/provenance.h"
+#include "service/store/kv_store.h"
 #include "service/testing/as_a_server.h"
 
 namespace steward::audit {

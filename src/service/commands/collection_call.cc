@@ -1,0 +1,245 @@
+#include "service/commands/collection_call.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "common/split_mix.h"
+#include "service/data/keyspace.h"
+#include "service/request/blocking.h"
+#include "service/request/reply.h"
+#include "service/request/scores.h"
+#include "service/request/words.h"
+
+namespace steward::kv {
+namespace {
+
+// All of these are part of Feature::kCollections.
+constexpr std::uint64_t kMaxAllowedWork = 512'000'000;  // It bounds the memory of a draft.
+constexpr std::uint64_t kAllowedPerByte = 3 * Draft::kPricePerWrittenByte;
+// Allowed work fails no command, but its request or script then pays one unit for so many.
+constexpr std::uint64_t kAllowedPerPaidUnit = 8;
+constexpr std::uint64_t kFreedForEachAdded = 2;
+constexpr std::uint64_t kPricePerOpenedKey = 2048;
+constexpr std::uint64_t kPricePerReplyPart = 192;
+
+bool is_allowed_descents(const CommandSpec& spec) {
+  return spec.is_on_collections() && spec.work != Work::kWholeCollections;
+}
+
+Draft::Work most_work_of(const Call& call) {
+  const std::uint64_t budget = call.collection_budget;
+  return {budget, call.is_in_script ? kAllowedPerPaidUnit * budget : kMaxAllowedWork};
+}
+
+}  // namespace
+
+CollectionCall::CollectionCall(const Keyspace& map, const Call& call)
+    : map_(map), call_(call), spec_(call.checked.spec()), draft_(map.nodes(), most_work_of(call)) {
+  if (is_allowed_descents(spec_)) draft_.allow(2 * kPricePerOpenedKey);
+}
+
+void CollectionCall::read(CollectionHandler handler, const Keyspace& map, const Call& call,
+                          Value& reply) {
+  CollectionCall running(map, call);
+  handler(running, reply);
+  running.finish(reply);
+}
+
+void CollectionCall::write(CollectionHandler handler, Keyspace& map, const Call& call,
+                           Value& reply) {
+  if (map.unmoved_bytes() > 0) return call.meet(Limit::kStillMoving, reply);
+  CollectionCall running(map, call);
+  handler(running, reply);
+  if (!running.finish(reply) || running.changes_.empty()) return;
+  if (reply.ByteSizeLong() > call.reply_budget) return;
+  running.has_room() ? running.commit(map) : call.meet(Limit::kOutOfMemory, reply);
+}
+
+// Returns false if the reply has become an error.
+bool CollectionCall::finish(Value& reply) {
+  const auto [budgeted, allowed] = draft_.work();
+  call_.work += budgeted + allowed / kAllowedPerPaidUnit;
+  if (!error_.empty()) return set_error(reply, error_), false;
+  if (!limit_ && draft_.is_over_budget()) limit_ = Limit::kTooManyMembers;
+  if (limit_) call_.meet(*limit_, reply);
+  return !limit_;
+}
+
+// A command changes at most two keys, which may be the same.
+bool CollectionCall::is_repeated(const Change& change) const {
+  return &change != &changes_.front() && change.open == changes_.front().open;
+}
+
+bool CollectionCall::has_room() const {
+  if (map_.memory().limit == 0) return true;
+  if (!spec_.flags.has(Flag::kDenyOom) && !spec_.moves()) return true;
+  std::int64_t added = draft_.added_bytes();
+  for (const Change& change : changes_) {
+    if (is_repeated(change)) continue;
+    const Collection& now = change.open->collection;
+    added -= static_cast<std::int64_t>(change.open->stored_bytes);
+    if (!now.empty()) added += std::ssize(change.key) + std::ssize(now.head());
+  }
+  if (added <= 0 || map_.has_room(static_cast<std::uint64_t>(added))) return true;
+  const auto [used, limit] = map_.memory();
+  return used + static_cast<std::uint64_t>(added) - limit <= call_.memory_reserve;
+}
+
+void CollectionCall::commit(Keyspace& map) const {
+  const std::uint64_t made_before = map.nodes().counters().records_made;
+  draft_.commit(map.nodes());
+  // No client can thus make garbage faster than it is freed.
+  map.nodes().free_garbage(kFreedForEachAdded *
+                           (map.nodes().counters().records_made - made_before));
+  for (const Change& change : changes_) {
+    const Collection& now = change.open->collection;
+    const auto old_nodes = change.open->is_replacement ? OldNodes::kDiscard : OldNodes::kKeep;
+    if (!now.empty() && !is_repeated(change)) {
+      map.put_collection(change.key, now.type(), now.head(), old_nodes);
+      if (change.open->is_replacement) map.set_deadline(change.key, std::nullopt);
+    }
+    if (!change.event.empty()) map.announce(change.key, now.type(), change.event);
+    if (now.empty()) map.erase(change.key, old_nodes);
+  }
+}
+
+// What follows a passed limit rests on incomplete results, and so does its error.
+void CollectionCall::fail(std::string_view error) {
+  if (goes_on()) error_ = error;
+}
+
+void CollectionCall::fail(Limit limit) {
+  if (goes_on()) limit_ = limit;
+}
+
+bool CollectionCall::goes_on() const {
+  return error_.empty() && !limit_ && !draft_.is_over_budget() &&
+         reply_bytes_ <= call_.reply_budget;
+}
+
+// A write may split or merge a node, and a new score changes three places of its sorted set.
+void CollectionCall::allow_descent(const Collection& collection, std::size_t bytes) {
+  const bool writes = spec_.writes();
+  const std::uint64_t per_node =
+      Draft::kPricePerRead + 2 * Draft::kPricePerStep + (writes ? Draft::kPricePerWrite : 0);
+  const std::uint64_t paths = collection.type() == KeyType::kSortedSet ? 3 : 1;
+  const std::uint64_t nodes = paths * (collection.levels() - 1) + (writes ? 3 : 1);
+  draft_.allow(nodes * per_node + kAllowedPerByte * bytes);
+}
+
+BytesView CollectionCall::member_of(const Collection& collection, int position) {
+  allow_descent(collection, text(position).size());
+  return text(position);
+}
+
+// It must not depend on overwritten updates, which the graph does not count.
+std::uint64_t CollectionCall::random_seed(const Collection& collection) const {
+  const std::uint64_t of_key = mix(map_.hash(command().args(1)) + collection.size());
+  return mix(mix(of_key + call_.setting.client_time) + call_.ordinal);
+}
+
+// --- arguments
+
+BytesView CollectionCall::text(int position) {
+  if (position < words()) return command().args(position);
+  fail(kSyntaxError);
+  return {};
+}
+
+bool CollectionCall::says(int position, std::string_view lower_case_word) const {
+  return position < words() && command().args(position).size() == lower_case_word.size() &&
+         lower_case(command().args(position)) == lower_case_word;
+}
+
+bool CollectionCall::choice(int position, std::string_view first, std::string_view second) {
+  if (says(position, second)) return true;
+  if (!says(position, first)) fail(kSyntaxError);
+  return false;
+}
+
+std::int64_t CollectionCall::integer(int position) {
+  const auto number = parse_integer(text(position));
+  if (!number) fail(kNotAnInteger);
+  return number.value_or(0);
+}
+
+std::int64_t CollectionCall::negatable_integer(int position) {
+  const std::int64_t number = integer(position);
+  if (number != std::numeric_limits<std::int64_t>::min()) return number;
+  fail(
+      "ERR value is out of range, value must between -9223372036854775807 and "
+      "9223372036854775807");
+  return 0;
+}
+
+std::uint64_t CollectionCall::count(int position, std::int64_t least, std::string_view error) {
+  const auto number = parse_integer(text(position));
+  if (number && *number >= least) return static_cast<std::uint64_t>(*number);
+  fail(error);
+  return 0;
+}
+
+void CollectionCall::check_timeout() {
+  if (!spec_.blocks()) return;
+  if (const auto timeout = timeout_of(spec_, command()); !timeout) fail(timeout.error().message);
+}
+
+// --- keys
+
+std::optional<KeyType> CollectionCall::type_of(int position) {
+  const BytesView key = text(position);
+  return goes_on() ? map_.type(key) : std::nullopt;
+}
+
+Collection& CollectionCall::open(int position, KeyType type) {
+  charge(kPricePerOpenedKey);
+  const auto stored = type_of(position);
+  if (stored && stored != type) fail(kWrongType);
+  if (!goes_on()) {
+    return placeholders_.try_emplace(type, draft_, map_.hash_key(), type, "").first->second;
+  }
+  const BytesView key = text(position);
+  if (const auto known = keys_.find(key); known != keys_.end()) return known->second.collection;
+  const Bytes head = stored ? map_.get(key).value() : Bytes();
+  OpenKey opened{{draft_, map_.hash_key(), type, head}, stored ? key.size() + head.size() : 0};
+  if (is_allowed_descents(spec_) && keys_.size() < 2) allow_descent(opened.collection, 0);
+  return keys_.emplace(key, std::move(opened)).first->second.collection;
+}
+
+Collection& CollectionCall::replace(int position, KeyType type) {
+  const BytesView key = text(position);
+  const auto length = map_.length(key);
+  replacement_.emplace(
+      OpenKey{{draft_, map_.hash_key(), type, {}}, length ? key.size() + *length : 0, true});
+  return replacement_->collection;
+}
+
+void CollectionCall::changed(int position, std::string_view event) {
+  charge(kPricePerOpenedKey);
+  if (!goes_on()) return;
+  const BytesView key = text(position);
+  // Redis only tells of the deletion if an empty result replaces a key.
+  if (replacement_ && replacement_->collection.empty()) event = {};
+  changes_.push_back({key, replacement_ ? &*replacement_ : &keys_.at(key), event});
+}
+
+void CollectionCall::changed() {
+  STEWARD_CHECK(spec_.event.kind == Event::Kind::kNamed);
+  changed(1, spec_.event.name);
+}
+
+// --- replies
+
+void CollectionCall::set_bulk(Value& part, BytesView text) {
+  charge(kPricePerReplyPart);
+  reply_bytes_ += 2 + text.size();
+  part.set_bulk(text.data(), text.size());
+}
+
+void CollectionCall::set_score(Value& part, double score) {
+  charge(2 * kPricePerReplyPart);
+  part.set_real(format_score(score));
+  reply_bytes_ += 2 + part.real().size();
+}
+
+}  // namespace steward::kv

@@ -1,0 +1,103 @@
+// One command on collections: its arguments, its keys, and its limits.
+//
+// The first error becomes the reply, and drops all changes. Until the handler returns, further
+// calls give harmless results, such as empty collections. A handler therefore reads its arguments
+// and opens its keys in the order in which Redis checks them, and needs to test for errors only in
+// loops. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "service/commands/call.h"
+#include "service/data/collection.h"
+
+namespace steward::kv {
+
+class CollectionCall {
+ public:
+  // A reply that exceeds the call's budget may be incomplete, and its command has changed nothing.
+  static void read(CollectionHandler handler, const Keyspace& map, const Call& call, Value& reply);
+  static void write(CollectionHandler handler, Keyspace& map, const Call& call, Value& reply);
+
+  const CommandSpec& spec() const { return spec_; }
+  const Command& command() const { return call_.command; }
+
+  void fail(std::string_view error);
+  void fail(Limit limit);
+  bool goes_on() const;  // No error has occurred, and no limit is passed.
+  void charge(std::uint64_t work) { draft_.charge(work); }
+  // Work in proportion to the arguments is cheap, and is done even on a spent budget. This allows
+  // the next descent into the collection, and storing so many bytes.
+  void allow_descent(const Collection& collection, std::size_t bytes);
+  // Returns the argument at this position, and allows a descent for it.
+  BytesView member_of(const Collection& collection, int position);
+  // All servers draw the same numbers, and so does a replay of the history.
+  std::uint64_t random_seed(const Collection& collection) const;
+
+  // --- Arguments, by their positions. A missing one is a syntax error.
+
+  int words() const { return command().args_size(); }
+  BytesView text(int position);
+  bool says(int position, std::string_view lower_case_word) const;
+  // Returns whether it is the second of two words.
+  bool choice(int position, std::string_view first, std::string_view second);
+  std::int64_t integer(int position);
+  std::int64_t negatable_integer(int position);
+  std::uint64_t count(int position, std::int64_t least = 0,
+                      std::string_view error = "ERR value is out of range, must be positive");
+  void check_timeout();  // if the command blocks
+
+  // --- Keys, by their positions. One key is always one object.
+
+  std::optional<KeyType> type_of(int position);
+  Collection& open(int position = 1) { return open(position, spec_.type); }
+  Collection& open(int position, KeyType type);
+  // An empty collection that replaces the key, whatever it holds. A command has at most one.
+  Collection& replace(int position, KeyType type);
+  // The key is stored only after this. `event` names its notification, and is a constant.
+  void changed(int position, std::string_view event);
+  void changed();  // This is for the first key, with the event of the row.
+
+  // --- Parts of long replies are made here, so that they are counted.
+
+  void set_bulk(Value& part, BytesView text);
+  void set_score(Value& part, double score);
+
+ private:
+  struct OpenKey {
+    Collection collection;
+    std::size_t stored_bytes = 0;  // of its name and value, or 0 if it is missing
+    bool is_replacement = false;
+  };
+  struct Change {
+    BytesView key;
+    const OpenKey* open = nullptr;
+    std::string_view event;
+  };
+
+  CollectionCall(const Keyspace& map, const Call& call);
+  bool finish(Value& reply);
+  bool is_repeated(const Change& change) const;
+  bool has_room() const;
+  void commit(Keyspace& map) const;
+
+  const Keyspace& map_;
+  const Call& call_;
+  const CommandSpec& spec_;
+  Draft draft_;
+  std::map<BytesView, OpenKey> keys_;
+  std::optional<OpenKey> replacement_;
+  std::map<KeyType, Collection> placeholders_;  // They stand for all keys after an error.
+  std::vector<Change> changes_;
+  std::string error_;
+  std::optional<Limit> limit_;
+  std::size_t reply_bytes_ = 0;  // a lower bound
+};
+
+}  // namespace steward::kv

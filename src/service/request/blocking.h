@@ -1,0 +1,26 @@
+// What servers and gateways both need to know of a blocking pop.
+#pragma once
+
+#include <cstdint>
+#include <set>
+
+#include "common/bytes.h"
+#include "common/result.h"
+#include "service/request/command_spec.h"
+
+namespace steward::kv {
+
+// In milliseconds, of which 0 means no limit. `spec` blocks, and accepts the command. The message
+// of an error is the reply.
+Result<std::uint64_t> timeout_of(const CommandSpec& spec, const Command& command);
+
+// The following functions have the same conditions.
+
+// Whether the arguments other than the timeout are valid.
+bool has_valid_options(const CommandSpec& spec, const Command& command);
+// The keys from which the command may take elements.
+std::set<Bytes> sources_of(const CommandSpec& spec, const Command& command);
+// Whether a pop takes the tail of a list, or the highest scores.
+bool takes_upper_end(const CommandSpec& spec, const Command& command);
+
+}  // namespace steward::kv

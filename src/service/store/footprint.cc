@@ -1,0 +1,270 @@
+#include "service/store/footprint.h"
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+
+#include "service/commands/own_time.h"
+#include "service/request/request_limits.h"
+#include "service/request/watch.h"
+#include "service/request/words.h"
+#include "service/store/member_footprint.h"
+#include "service/store/parsed_request.h"
+#include "wire/sessions.h"
+
+namespace steward::kv {
+namespace {
+
+constexpr std::size_t kMaxShownKey = 64;
+
+// Its condition did not hold, so it has only read.
+bool was_declined(Declines declines, const Value& reply) {
+  if (declines == Declines::kNever) return false;
+  if (declines == Declines::kWithZero) return reply.integer() == 0;
+  return reply.has_null() == (declines == Declines::kWithNull);
+}
+
+// A request ends early when its replies fill the result, and each piece would have that room anew.
+// So only writes count whose replies are short whatever the state holds. Newer commands and options
+// may need the client's time, which only one piece would have.
+bool is_divisible_command(const CheckedCommand& checked, bool in_transaction) {
+  if (!checked.writes() || checked.form().is_newer) return false;
+  const CommandSpec& spec = checked.spec();
+  // A transaction in which a value becomes too long is undone as a whole.
+  if (spec.work == Work::kAppend) return !in_transaction;
+  const bool has_options =
+      spec.keys.last > 0 && checked.command().args_size() > std::abs(spec.arity);
+  return spec.has_keys() && spec.reply.kind == ReplySize::Kind::kShort && !has_options;
+}
+
+// The first command that changes which keys there are finds them as they are now. So it is enough
+// to see whether any would change them now.
+audit::Touched footprint_in(const Keyspace& map, const CheckedRequest& checked,
+                            audit::RecordId (*identify)(const Keyspace&, BytesView)) {
+  audit::Touched touched;
+  std::set<audit::RecordId> deleted;
+  const auto touch = [&](const Bytes& key, const Use& use) {
+    const auto record = identify(map, key);
+    if (!is_blind(use.effect)) touched.reads.push_back(record);
+    if (use.effect == Effect::kDeletes) touched.tells_of.push_back(record);
+    if (use.effect == Effect::kReads) return;
+    const bool deletes = use.effect == Effect::kDeletes || use.effect == Effect::kTakes;
+    touched.writes.push_back(record);
+    touched.makes_or_deletes |= map.length(key).has_value() == deletes;
+    deleted.erase(record);
+    if (deletes) deleted.insert(record);
+  };
+  for (const CheckedCommand& command : checked.commands) {
+    if (!command.is_valid()) continue;
+    if (command.spec().uses_values()) command.for_each_key(touch);
+    if (!command.spec().is_on(Target::kAllKeys)) continue;
+    (command.writes() ? touched.writes_all : touched.reads_all) = true;
+    touched.makes_or_deletes |= command.writes();
+  }
+  touched.deletes.assign(deleted.begin(), deleted.end());
+  return touched;
+}
+
+// Beside other commands, the keys of GETANY are ordinary reads.
+bool reads_alternatives(const CheckedRequest& checked) {
+  if (checked.commands.size() != 1 || !checked.request.watches().empty()) return false;
+  const CheckedCommand& only = checked.commands.front();
+  return only.is_valid() && only.spec().is_on(Target::kAlternativeKeys);
+}
+
+bool may_tell_time(const CheckedCommand& command) {
+  return command.spec().runs_script() || command.spec().is_on(Target::kClock);
+}
+
+Bytes script_context_of(const RequestTrace& trace, const std::vector<int>& kept) {
+  ScriptContext context;
+  if (const AccessRule* rule = trace.permit.client_rule()) *context.mutable_client() = *rule;
+  if (const AccessRule* rule = trace.permit.user_rule()) {
+    (*context.mutable_user() = *rule).clear_passwords();
+  }
+  context.set_demands_complete_searches(trace.permit.demands_complete_searches());
+  for (const auto& [command, count] : trace.receivers) {
+    if (std::ranges::binary_search(kept, static_cast<int>(command))) context.add_receivers(count);
+  }
+  return context.SerializeAsString();
+}
+
+// A script that ends with an error keeps what it has written. DEL and UNLINK count as writes even
+// if the key was missing, and so do the commands that overwrite members.
+bool is_kept(const CheckedRequest& checked, const RequestTrace& trace, std::size_t index,
+             const Value& reply) {
+  const CheckedCommand& command = checked.commands[index];
+  if (!command.is_valid()) return false;
+  if (trace.permit.check(command)) return false;  // A gateway's filler gets no error.
+  const Form& form = command.form();
+  if (is_blind(form.on_members) || form.of_first_key.effect == Effect::kDeletes) {
+    return !reply.has_error();
+  }
+  if (command.writes() && form.is_newer) return trace.has_changed.at(index);
+  if (command.spec().searches() || command.spec().work == Work::kRandomRead) return false;
+  return !reply.has_error() && !(checked.rules.has(Feature::kDeclinedWritesIgnored) &&
+                                 was_declined(form.of_first_key.declines, reply));
+}
+
+}  // namespace
+
+audit::Touched hashed_footprint(const Keyspace& map, const CheckedRequest& checked) {
+  return footprint_in(map, checked, [](const Keyspace& keys, BytesView key) {
+    return audit::RecordId{keys.hash(key), {}};
+  });
+}
+
+// A long key is named by its digest. The prefix gives the empty key a name too.
+audit::RecordId record_of(const Keyspace& map, BytesView key) {
+  return {map.hash(key), "k" + wire::brief_of(key), Bytes(key)};
+}
+
+audit::Touched named_footprint(const Keyspace& map, const CheckedRequest& checked, Rules of_store) {
+  const Request& request = checked.request;
+  audit::Touched touched = footprint_in(map, checked, record_of);
+  for (const Bytes& entry : request.watches()) {
+    touched.reads.push_back(record_of(map, Watch::decode(entry).key));
+  }
+  bool names_members = false;
+  for (const CheckedCommand& command : checked.commands) {
+    if (!command.is_valid()) continue;
+    const CommandSpec& spec = command.spec();
+    if (spec.feature == Feature::kMessageLog) continue;  // These touch no key.
+    names_members |= spec.names_members();
+    touched.runs_scripts |= spec.runs_script();
+    touched.may_delete_any |= spec.writes() && command.form().is_newer;
+  }
+  if (names_members) touched.members = member_uses(map, checked);
+  // Only a string is an alternative.
+  if (reads_alternatives(checked)) {
+    const Keyspace::OwnTimeScope scope(map, own_time_of(map, request, of_store));
+    for (const audit::RecordId& record : touched.reads) {
+      (map.type(record.key) == KeyType::kString ? touched.reads_any : touched.reads_beside)
+          .push_back(record);
+    }
+  }
+  // A write also removes or keeps a deadline, and so decides whether the key is there later.
+  touched.makes_or_deletes |=
+      touched.may_delete_any || std::ranges::any_of(touched.writes, [&map](const auto& record) {
+        return map.deadline(record.key).has_value();
+      });
+  return touched;
+}
+
+std::optional<Bytes> without_forbidden(const CheckedRequest& checked, const Permit& permit) {
+  const auto allows_call = [&](const CheckedCommand& command) {
+    return !command.is_valid() || !permit.check(command);
+  };
+  const auto allows_watch = [&](const Bytes& entry) {
+    const BytesView key = Watch::decode(entry).key;
+    return key.size() <= limits::kMaxKeyBytes && !permit.check_key(key, {});
+  };
+  if (std::ranges::all_of(checked.commands, allows_call) &&
+      std::ranges::all_of(checked.request.watches(), allows_watch)) {
+    return std::nullopt;
+  }
+  Request allowed = checked.request;
+  allowed.clear_commands();
+  allowed.clear_watches();
+  for (const CheckedCommand& command : checked.commands) {
+    if (allows_call(command)) *allowed.add_commands() = command.command();
+  }
+  for (const Bytes& entry : checked.request.watches()) {
+    if (allows_watch(entry)) allowed.add_watches(entry);
+  }
+  return allowed.SerializeAsString();
+}
+
+audit::Touched touched_by_scripts(const Keyspace& map, const RequestTrace& trace) {
+  audit::Touched touched;
+  for (const Bytes& key : trace.scripts.reads) touched.reads.push_back(record_of(map, key));
+  for (const Bytes& key : trace.scripts.writes) touched.writes.push_back(record_of(map, key));
+  touched.reads_all = trace.scripts.reads_all;
+  touched.writes_all = trace.scripts.writes_all;
+  return touched;
+}
+
+// A transaction may be divided too, because the state that executes the history has no memory limit
+// to undo it.
+bool is_divisible(BytesView payload) {
+  const ParsedRequest parsed(payload);
+  const CheckedRequest& checked = parsed.checked(Rules::oldest());
+  if (parsed.error() || checked.request.commands_size() > kMaxRequestCommands / 2) return false;
+  return std::ranges::all_of(checked.commands, [&checked](const CheckedCommand& command) {
+    return is_divisible_command(command, checked.request.atomic());
+  });
+}
+
+// An encoded request is a series of fields, most of them commands, and any part of it is a request.
+BytesView first_piece(BytesView payload, std::size_t bytes) {
+  google::protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(payload.data()),
+                                            static_cast<int>(payload.size()));
+  while (static_cast<std::size_t>(in.CurrentPosition()) < bytes) {
+    const std::uint32_t field = in.ReadTag();
+    if (field == 0 || !google::protobuf::internal::WireFormatLite::SkipField(&in, field)) {
+      return payload;
+    }
+  }
+  return payload.substr(0, static_cast<std::size_t>(in.CurrentPosition()));
+}
+
+// It is asked about the last update. A command that got an error, or no answer, has changed
+// nothing. Without these the others have more room for their replies, so they end as they did. Nor
+// has a search, which in another state could take any time.
+std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const RequestTrace& trace,
+                                          BytesView result) {
+  const Request& request = checked.request;
+  Response response;
+  if (!response.ParseFromArray(result.data(), static_cast<int>(result.size()))) {
+    return std::nullopt;
+  }
+  std::vector<int> kept;
+  for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
+    if (is_kept(checked, trace, static_cast<std::size_t>(i), response.values(i))) kept.push_back(i);
+  }
+  const bool has_foreign_context =
+      checked.rules.has(Feature::kPermissions) && !request.script_context().empty();
+  const bool heeds = heeds_own_time(request, checked.rules);
+  if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
+      !response.has_memory() && trace.sources.empty() && !has_foreign_context &&
+      !(heeds && request.sender() != 0 && std::ranges::any_of(checked.commands, may_tell_time))) {
+    return std::nullopt;
+  }
+  Request done;
+  Response answered;
+  done.set_atomic(request.atomic());
+  if (checked.rules.has(Feature::kExpiry)) done.set_client_time_ms(request.client_time_ms());
+  done.set_heeds_own_time(heeds);
+  done.set_sender(trace.sender_time);
+  if (!trace.sources.empty()) done.set_script_context(script_context_of(trace, kept));
+  for (const int i : kept) {
+    const CommandSpec& spec = checked.commands[static_cast<std::size_t>(i)].spec();
+    Command& command = *done.add_commands() = request.commands(i);
+    if (spec.rewrite_for_history != nullptr) spec.rewrite_for_history(command, trace);
+    answered.add_values()->Swap(response.mutable_values(i));
+  }
+  return AcceptedPart{done.SerializeAsString(), answered.SerializeAsString()};
+}
+
+Bytes title_of(BytesView payload, Rules rules) {
+  const ParsedRequest parsed(payload);
+  const CheckedRequest& checked = parsed.checked(rules);
+  const Request& request = checked.request;
+  if (request.commands().empty()) return "nothing";
+  // What it writes says more than what it reads on the way.
+  const auto found = std::ranges::find_if(checked.commands, &CheckedCommand::writes);
+  const Command& first = found == checked.commands.end() ? request.commands(0) : found->command();
+  Bytes text = lower_case(BytesView(first.args_size() > 0 ? first.args(0) : "").substr(0, 32));
+  std::transform(text.begin(), text.end(), text.begin(),
+                 [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
+  if (first.args_size() > 1) text += " " + first.args(1).substr(0, kMaxShownKey);
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  const int more = request.commands_size() - 1;
+  return more == 0 ? text : text + " and " + std::to_string(more) + " more";
+}
+
+}  // namespace steward::kv

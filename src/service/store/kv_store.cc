@@ -1,0 +1,391 @@
+#include "service/store/kv_store.h"
+
+#include <algorithm>
+
+#include "common/byte_reader.h"
+#include "common/check.h"
+#include "common/probe.h"
+#include "service/access/refusals.h"
+#include "service/commands/own_time.h"
+#include "service/messages/publisher.h"
+#include "service/request/reply.h"
+#include "service/store/admin_commands.h"
+#include "service/store/footprint.h"
+#include "wire/limits.h"
+
+namespace steward::kv {
+namespace {
+
+constexpr std::uint64_t kPricePerMessage = 1024;  // It is part of Feature::kMessageLog.
+// It is part of Feature::kPromptRemoval. One would keep a backlog from growing, and two shrink it.
+constexpr std::size_t kRemovedForEachAdded = 2;
+
+std::uint64_t count_deadlines(const Keyspace& map) {
+  return map.has_deadlines() ? map.deadlines().size() : 0;
+}
+
+std::uint32_t deadlines_added_since(std::uint64_t before, const Keyspace& map, Rules rules) {
+  if (!rules.has(Feature::kPromptRemoval)) return 0;
+  return static_cast<std::uint32_t>(std::max(count_deadlines(map), before) - before);
+}
+
+Bytes only_error(std::string_view message) {
+  Response response;
+  set_error(*response.add_values(), message);
+  return response.SerializeAsString();
+}
+
+// Every sender that knows of permissions sets one of these fields in a request with commands.
+bool predates_permissions(const Request& request) {
+  return request.login().empty() && !request.heeds_own_time();
+}
+
+}  // namespace
+
+void KvStore::begin_batch() {
+  spent_.emplace();
+  added_deadlines_ = 0;
+}
+
+Bytes KvStore::apply_from(const Author& author, BytesView payload) {
+  return execute(author, ParsedRequest(payload), Access::kReadWrite);
+}
+
+Bytes KvStore::apply_read_only(const Author& author, BytesView payload) {
+  return execute(author, ParsedRequest(payload), Access::kReadOnly);
+}
+
+Bytes KvStore::execute(const Author& author, const ParsedRequest& parsed, Access access) {
+  order_.reset();
+  cost_ = {};
+  trace_ = {};
+  last_messages_ = {};
+  if (const auto error = parsed.error(limits::kMaxUpdateBytes)) return only_error(*error);
+  const Request& request = parsed.request();
+  Response& response = parsed.new_response();
+  const std::uint64_t before = count_deadlines(keys());
+  if (!request.commands().empty() || !run_admin_command(author, request, response)) {
+    run_commands(author, parsed.checked(rules_), access, response);
+  }
+  added_deadlines_ += deadlines_added_since(before, keys(), rules_);
+  if (cost_.work > 0 && spent_) (*spent_)[Bytes(author.client)] += cost_.work;
+  if (rules_.has(Feature::kWorkBudget) && request.wants_memory()) tell_settings(keys(), response);
+  return response.SerializeAsString();
+}
+
+bool KvStore::run_admin_command(const Author& author, const Request& request, Response& response) {
+  const bool has_spent_budget = spent_by(author.client) >= kMaxBatchWork;
+  AdminCommands admin({as_caller(author.client), author.is_operator, has_spent_budget}, response);
+  if (!admin.update(request, parts_)) return false;
+  order_ = admin.change();
+  return true;
+}
+
+void KvStore::run_commands(const Author& author, const CheckedRequest& checked, Access access,
+                           Response& response) {
+  const Request& request = checked.request;
+  Refusals refusals(response, refusals_);
+  std::optional<Publisher> publisher;
+  Setting setting = setting_for(request, rules_);
+  setting.permit = trace_.permit = permit_for(author.client, request);
+  setting.refusals = &refusals;
+  if (parts_.broker) setting.publisher = &publisher.emplace(keys(), *parts_.broker);
+  // A read-only client changes no state. It runs no scripts, so it cannot observe the order.
+  if (heeds_own_time(request, rules_) && request.sender() != 0 && access == Access::kReadWrite) {
+    setting.sender_time = trace_.sender_time =
+        parts_.senders.advance(author.client, request.sender(), request.client_time_ms());
+  }
+  cost_ = run_update(keys(), checked, setting, spent_by(author.client), response, access);
+  if (!publisher || response.discarded()) return;
+  last_messages_ = {parts_.broker->end(), parts_.broker->end() + publisher->size()};
+  cost_.work += kPricePerMessage * publisher->size();
+  publisher->commit();
+}
+
+Bytes KvStore::replay(const ParsedRequest& parsed, Rules rules) {
+  trace_ = {};
+  added_deadlines_ = 0;  // A replay counts only its own.
+  if (const auto error = parsed.error()) return only_error(*error);
+  const Request& request = parsed.request();
+  Response& response = parsed.new_response();
+  Setting setting = setting_for(request, rules);
+  setting.is_replay = true;
+  if (heeds_own_time(request, rules)) setting.sender_time = request.sender();  // see accepted()
+  ScriptContext context;
+  if (rules.has(Feature::kPermissions) && context.ParseFromString(request.script_context())) {
+    setting.permit = Permit(context.has_client() ? &context.client() : nullptr,
+                            context.has_user() ? &context.user() : nullptr);
+    if (rules.has(Feature::kCompleteSearches) && context.demands_complete_searches()) {
+      setting.permit.demand_complete_searches();
+    }
+    setting.earlier_receivers = {context.receivers().data(),
+                                 static_cast<std::size_t>(context.receivers_size())};
+  }
+  Refusals refusals(response, refusals_);
+  setting.refusals = &refusals;
+  const std::uint64_t before = count_deadlines(keys());
+  run_update(keys(), parsed.checked(rules), setting, 0, response, Access::kReadWrite);
+  added_deadlines_ = deadlines_added_since(before, keys(), rules);
+  return response.SerializeAsString();
+}
+
+Setting KvStore::setting_for(const Request& request, Rules rules) {
+  return {.rules = rules,
+          .client_time = request.client_time_ms(),
+          .scripts = &parts_.scripts,
+          .trace = &trace_,
+          .own_time = own_time_of(keys(), request, rules),
+          .broker = parts_.broker ? &*parts_.broker : nullptr};
+}
+
+std::uint64_t KvStore::spent_by(BytesView client) const {
+  if (!spent_) return 0;
+  const auto found = spent_->find(client);
+  return found == spent_->end() ? 0 : found->second;
+}
+
+Bytes KvStore::query_keys_of(const KvStore& data, BytesView client,
+                             const ParsedRequest& parsed) const {
+  cost_ = {};
+  if (const auto error = parsed.error(limits::kMaxUpdateBytes)) return only_error(*error);
+  const Request& request = parsed.request();
+  Response& response = parsed.new_response();
+  if (request.commands().empty() &&
+      AdminCommands({as_caller(client)}, response).query(request, parts_)) {
+    return response.SerializeAsString();
+  }
+  Refusals refusals(response, refusals_);
+  Setting setting{.rules = data.rules_,
+                  .client_time = request.client_time_ms(),
+                  .own_time = own_time_of(data.keys(), request, data.rules_),
+                  .permit = permit_for(client, request),
+                  .refusals = &refusals,
+                  .broker = parts_.broker ? &*parts_.broker : nullptr};
+  // A query changes no state, so servers of different releases may answer it differently.
+  if (predates_permissions(request)) setting.permit.demand_complete_searches();
+  cost_ = run_query(data.keys(), parsed.checked(data.rules_), setting, response);
+  if (request.wants_memory()) tell_settings(data.keys(), response);
+  return response.SerializeAsString();
+}
+
+void KvStore::tell_settings(const Keyspace& map, Response& response) const {
+  const MemoryFigures memory = map.memory();
+  response.mutable_memory()->set_deadlines(count_deadlines(map));
+  response.mutable_memory()->set_used(memory.used);
+  response.mutable_memory()->set_limit(memory.limit);
+  if (parts_.broker) response.set_keyspace_events(parts_.broker->events().letters());
+}
+
+void KvStore::predict_reads(BytesView payload, const Visit& visit) {
+  if (!keys().uses_records()) return;
+  const ParsedRequest parsed(payload);
+  const std::vector<Records*> trees = keys().records_by_key();
+  for (const CheckedCommand& checked : parsed.checked(rules_).commands) {
+    if (!checked.is_valid()) continue;
+    checked.for_each_key([&](const Bytes& key, const Use& /*use*/) {
+      for (Records* tree : trees) visit(*tree, keys().place_of(key).position);
+    });
+  }
+}
+
+// --- the graph
+
+audit::Touched KvStore::footprint(const ParsedRequest& parsed, Rules rules) const {
+  if (rules.has(Feature::kWholeKeyNames)) {
+    return named_footprint(keys(), parsed.checked(rules), rules_);
+  }
+  // The rules that identify records by hashes have only the first commands.
+  return hashed_footprint(keys(), parsed.checked(Rules::oldest()));
+}
+
+audit::Touched KvStore::permitted_footprint(const KvStore& data, BytesView client,
+                                            const ParsedRequest& parsed) const {
+  if (parts_.access.empty()) return data.footprint(parsed, rules_);
+  const auto rest = without_forbidden(parsed.checked(rules_), permit_for(client, parsed.request()));
+  return rest ? data.footprint(ParsedRequest(*rest), rules_) : data.footprint(parsed, rules_);
+}
+
+audit::Touched KvStore::touched_by_scripts() const {
+  return kv::touched_by_scripts(keys(), trace_);
+}
+
+std::optional<AcceptedPart> KvStore::accepted(const ParsedRequest& parsed, BytesView result) const {
+  return parsed.error() ? std::nullopt : accepted_part(parsed.checked(rules_), trace_, result);
+}
+
+// --- permissions and messages
+
+// A store that no server has told any names, as in a test, takes each key for its own name.
+BytesView KvStore::name_of(BytesView client) const {
+  const auto found = names_.find(client);
+  return found == names_.end() ? client : found->second;
+}
+
+Broker::Caller KvStore::as_caller(BytesView client) const {
+  return {name_of(client), parts_.access, cost_.work, refusals_, rules_};
+}
+
+Permit KvStore::permit_for(BytesView client, const Request& request) const {
+  if (!rules_.has(Feature::kPermissions) || (parts_.access.empty() && request.login().empty()))
+    return {};
+  Login login;
+  if (!login.ParseFromString(request.login())) return Permit::of_revoked_login({});
+  Permit permit = parts_.access.permit(name_of(client), login);
+  if (rules_.has(Feature::kCompleteSearches) && predates_permissions(request)) {
+    permit.demand_complete_searches();
+  }
+  return permit;
+}
+
+std::uint64_t KvStore::signal(wire::Signal which) const {
+  if (which == wire::Signal::kPermissions) return parts_.access.version();
+  return parts_.broker ? parts_.broker->end() : 0;
+}
+
+// --- deadlines
+
+void KvStore::advance_time(UnixMs now) {
+  keys().advance_time(now);
+  if (parts_.broker) parts_.broker->advance_time(keys().time());
+}
+
+std::optional<UnixMs> KvStore::next_expiry(UnixMs after) const {
+  const auto of_keys =
+      keys().has_deadlines() ? keys().deadlines().next_expiry(after) : std::nullopt;
+  const auto sweep = next_sweep();
+  return sweep > after && (!of_keys || sweep < of_keys) ? sweep : of_keys;
+}
+
+std::vector<audit::Expired> KvStore::take_expired(std::size_t most) {
+  std::vector<audit::Expired> removed;
+  if (has_garbage()) keys().nodes().free_garbage(most);
+  if (!keys().has_deadlines()) return removed;
+  Publisher publisher(keys(), *parts_.broker);
+  for (const Bytes& key : keys().deadlines().expired(keys().time(), most)) {
+    probe<"expired key removed">();
+    const std::uint64_t first = parts_.broker->end();
+    const std::uint64_t tag = keys().remove(key);
+    publisher.commit();
+    removed.push_back({record_of(keys(), key), tag, {first, parts_.broker->end()}});
+  }
+  if (removed.size() > kRemovedEachBatch) probe<"added deadlines remove more expired keys">();
+  return removed;
+}
+
+std::size_t KvStore::earned_removals() const { return kRemovedForEachAdded * added_deadlines_; }
+
+// --- restores
+
+std::optional<std::string> KvStore::why_not_empty() const {
+  if (size() == 0) return std::nullopt;
+  return "its store holds " + std::to_string(size()) + (size() == 1 ? " key" : " keys");
+}
+
+std::string KvStore::settings() const {
+  const std::uint64_t limit = memory().limit;
+  std::string words = "maxmemory " + (limit == 0 ? "none" : std::to_string(limit));
+  if (!parts_.access.empty()) words += ", " + parts_.access.summary();
+  if (parts_.broker->events().bits != 0)
+    words += ", keyspace events " + parts_.broker->events().letters();
+  if (parts_.broker->log_bytes() != MessageLog::kDefaultBytes) {
+    words += ", message log " + std::to_string(parts_.broker->log_bytes());
+  }
+  words += ", scripts";
+  const ScriptPolicy policy = parts_.scripts.policy();
+  if (policy.all()) return words + " all";
+  if (policy.digests().empty()) return words + " none";
+  for (const Bytes& digest : policy.digests()) words += " " + digest;
+  return words;
+}
+
+Bytes KvStore::access_rules() const { return parts_.access.page().value_or(""); }
+
+Result<RulesOf> KvStore::settle_rules(const std::map<PageKey, Bytes>& snapshot,
+                                      const RulesChoice& choice) const {
+  RuleTable theirs;
+  if (!theirs.load(snapshot)) {
+    return bad_input("its access rules are unreadable, so it must be of another service");
+  }
+  return parts_.access.settle_restore(theirs, choice);
+}
+
+Bytes KvStore::lasting_state() const {
+  Bytes lasting;
+  for_each_part([&](const auto& part) { append_framed(lasting, part.lasting_state()); }, parts_);
+  return lasting;
+}
+
+void KvStore::continue_after_restore(BytesView lasting, RulesOf kept) {
+  ByteReader reader(lasting);
+  for_each_part([&](auto& part) { part.continue_after_restore(reader.framed(), kept); }, parts_);
+  STEWARD_CHECK(reader.at_end());
+}
+
+// --- the state
+
+void KvStore::continue_from(const KvStore& live) {
+  STEWARD_CHECK(keys().uses_records() == live.keys().uses_records());
+  for_each_part([](auto& part, const auto& old) { part.continue_from(old); }, parts_, live.parts_);
+  added_deadlines_ = live.added_deadlines_;
+  names_ = live.names_;
+  refusals_ = live.refusals_;
+  if (rules_.has(Feature::kMessageLog)) {
+    parts_.broker->note_adoption(live.keys().deadlines().lowest_rank(keys().time()), rules_);
+  }
+}
+
+void KvStore::use_records(const Records& empty) {
+  keys().use_records(empty);
+  parts_.scripts.use_records(empty);
+  parts_.broker.emplace(empty);
+}
+
+std::vector<Records*> KvStore::records_of_state() {
+  std::vector<Records*> all = keys().records_of_state();
+  all.push_back(&parts_.scripts.records());
+  // Older versions give the next number to a restore. The stores that execute the history have no
+  // log, and keep the oldest version.
+  if (rules_.has(Feature::kMessageLog)) all.push_back(&parts_.broker->records());
+  if (rules_.has(Feature::kCollections)) all.push_back(&keys().nodes().records());
+  return all;
+}
+
+void KvStore::mark_all_changed() {
+  for_each_part([](auto& part) { part.mark_all_changed(); }, parts_);
+}
+
+PageChanges KvStore::collect() {
+  PageChanges changes;
+  for_each_part([&](StorePart auto& part) { changes.merge(part.collect()); }, parts_);
+  return changes;
+}
+
+// A restored snapshot may be of a later version than the cluster, or of another service.
+template <class Pages>
+bool KvStore::fits_version(const Pages& pages) const {
+  const bool has_had_collections =
+      keys().has_collections() ||
+      (keys().uses_records() && keys().nodes().counters().records_made > 0);
+  // The stores that execute the history keep the oldest version, whatever they hold.
+  if (has_had_collections && rules_.has(Feature::kRecords) && !rules_.has(Feature::kCollections))
+    return false;
+  return std::all_of(pages.lower_bound(kAccessPage), pages.end(), [this](const auto& entry) {
+    if (rules_.has(Feature::kPermissions)) return entry.first < Broker::kEndOfPages;
+    const std::optional<BytesView> page = entry.second;
+    return !page && entry.first <= kBrokerPage;
+  });
+}
+
+bool KvStore::load(const std::map<PageKey, Bytes>& pages) {
+  bool is_sound = true;
+  for_each_part([&](auto& part) { is_sound = is_sound && part.load(pages); }, parts_);
+  return is_sound && fits_version(pages);
+}
+
+bool KvStore::load_changes(const PageChanges& pages) {
+  bool is_sound = true;
+  for_each_part([&](auto& part) { is_sound = is_sound && part.load_changes(pages); }, parts_);
+  return is_sound && fits_version(pages);
+}
+
+}  // namespace steward::kv
