@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/bytes.h"
-#include "gateway/command_row.h"
+#include "gateway/commands/command_row.h"
 #include "gateway/foreign.h"
 #include "service/request/kv.pb.h"
 #include "wire/limits.h"

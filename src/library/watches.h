@@ -12,8 +12,8 @@
 #include <optional>
 #include <vector>
 
-#include "gateway/asio_host.h"
-#include "gateway/log_follower.h"
+#include "gateway/socket/asio_host.h"
+#include "gateway/subscriptions/log_follower.h"
 #include "service/exchange/provenance.h"
 #include "steward/client.h"
 

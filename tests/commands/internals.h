@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "gateway/connection.h"
+#include "gateway/connection/connection.h"
 #include "gateway/testing/idle_host.h"
 #include "service/audit/audited_service.h"
 #include "service/commands/command_table.h"

@@ -4,7 +4,7 @@
 #include <list>
 
 #include "differential_pair.h"
-#include "gateway/outstanding_pops.h"
+#include "gateway/connection/outstanding_pops.h"
 #include "service/commands/command_table.h"
 #include "twin_fixture.h"
 
@@ -130,7 +130,7 @@ class Blocking : public TwinTest {
   }
   // Returns a client that has stopped sending just before its pop of "x" was answered.
   RawClient& half_closed_popper(const Bytes& earlier_lines) {
-    constexpr Duration kPromptPop = 1s;  // as in gateway/blocking_pop.cc
+    constexpr Duration kPromptPop = 1s;  // as in gateway/connection/blocking_pop.cc
     run_within(kPromptPop, [&] {
       client().say("RPUSH q x");
       observed_.holds_next = true;

@@ -5,7 +5,7 @@
 
 #include <thread>
 
-#include "gateway/fan_out.h"
+#include "gateway/subscriptions/fan_out.h"
 #include "library/watches.h"
 #include "local_gateway.h"
 

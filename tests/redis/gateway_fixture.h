@@ -10,7 +10,7 @@
 #include <string>
 #include <thread>
 
-#include "gateway/gateway.h"
+#include "gateway/socket/gateway.h"
 #include "local_gateway.h"
 
 namespace steward::test {

@@ -1,6 +1,6 @@
 // The real listener with real clients on a loopback port: redis-cli, redis-benchmark, hiredis, and
 // some that do not behave.
-#include "gateway/gateway.h"
+#include "gateway/socket/gateway.h"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

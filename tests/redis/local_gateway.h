@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "client/connect/backend.h"
-#include "gateway/access.h"
-#include "gateway/connection.h"
+#include "gateway/connection/connection.h"
+#include "gateway/socket/access.h"
 #include "gateway/testing/idle_host.h"
 #include "service/store/kv_store.h"
 #include "service/testing/new_store.h"

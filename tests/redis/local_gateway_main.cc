@@ -2,7 +2,7 @@
 // until it is stopped.
 #include <cstdio>
 
-#include "gateway/gateway.h"
+#include "gateway/socket/gateway.h"
 #include "local_gateway.h"
 
 int main() {

@@ -7,7 +7,7 @@
 
 #include "crypto/key_file_io.h"
 #include "crypto/password_hash.h"
-#include "gateway/local_commands.h"
+#include "gateway/commands/local_commands.h"
 #include "service/access/access_rule.h"
 #include "service/commands/command_table.h"
 #include "service/request/unsupported.h"

@@ -1,4 +1,4 @@
-#include "gateway/gateway.h"
+#include "gateway/socket/gateway.h"
 
 #include <fmt/ranges.h>
 
@@ -17,7 +17,7 @@
 #include "client/connect/cluster_backend.h"
 #include "common/log.h"
 #include "config/units.h"
-#include "gateway/event_loop.h"
+#include "gateway/socket/event_loop.h"
 #include "process/backend.h"
 #include "process/daemon.h"
 #include "process/exit_code.h"

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "client/connect/cluster_backend.h"
-#include "gateway/gateway.h"
+#include "gateway/socket/gateway.h"
 #include "process/monitor/endpoint.h"
 #include "process/supervisor.h"
 

@@ -1,7 +1,7 @@
 // A host for tests that need its clocks, but none of its tasks.
 #pragma once
 
-#include "gateway/asio_host.h"
+#include "gateway/socket/asio_host.h"
 
 namespace steward::gateway {
 

@@ -4,8 +4,8 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "gateway/common.h"
-#include "gateway/fan_out.h"
+#include "gateway/connection/common.h"
+#include "gateway/subscriptions/fan_out.h"
 #include "sim/exemptions.h"
 
 namespace steward::sim {

@@ -8,8 +8,8 @@
 #include <memory>
 #include <utility>
 
+#include "gateway/connection/stream.h"
 #include "gateway/host.h"
-#include "gateway/stream.h"
 #include "sim/event_queue.h"
 
 namespace steward::sim {

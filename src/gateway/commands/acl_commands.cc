@@ -1,0 +1,108 @@
+#include "gateway/commands/acl_commands.h"
+
+#include <algorithm>
+#include <set>
+
+#include "gateway/commands/local_commands.h"
+#include "service/commands/command_table.h"
+#include "service/request/reply.h"
+
+namespace steward::gateway {
+namespace {
+
+std::set<Bytes> names_of_users(const Shared& shared) {
+  std::set<Bytes> names{Bytes(kv::kDefaultUser)};
+  for (const auto& [name, rule] : shared.permissions.table.users()) names.insert(name);
+  return names;
+}
+
+// With a password file, the user "default" needs a password although its rule has none.
+kv::AccessRule shown_rule(const Shared& shared, BytesView user) {
+  kv::AccessRule rule = *shared.permissions.rule_of(user);
+  if (user == kv::kDefaultUser && shared.passwords() != nullptr) rule.set_nopass(false);
+  return rule;
+}
+
+void list_category(kv::Category category, kv::Values& names) {
+  const auto add = [&](const kv::CommandSpec& spec) {
+    if (!spec.stands_for.empty() || !spec.categories.has(category)) return;
+    if (spec.subcommands.empty()) return names.add_values()->set_bulk(Bytes(spec.name));
+    for (std::string_view rest = spec.subcommands; !rest.empty();) {
+      const std::string_view word = rest.substr(0, rest.find(' '));
+      names.add_values()->set_bulk(Bytes(spec.name).append("|").append(word));
+      rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+    }
+  };
+  for (const kv::CommandSpec& spec : kv::commands()) add(spec);
+  for (const LocalCommand& row : local_commands()) add(row.spec);
+}
+
+}  // namespace
+
+void run_acl_cat(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
+                 kv::Value& reply) {
+  if (command.args_size() > 3) {
+    return kv::set_error(reply, "ERR unknown subcommand or wrong number of arguments for '" +
+                                    command.args(1) + "'. Try ACL HELP.");
+  }
+  if (command.args_size() == 2) {
+    for (const auto name : kv::kCategories)
+      reply.mutable_array()->add_values()->set_bulk(Bytes(name));
+    return;
+  }
+  const auto category = kv::category_called(kv::lower_case(command.args(2)));
+  if (!category) {
+    return kv::set_error(reply,
+                         "ERR Unknown category '" + kv::quotable(command.args(2), 128) + "'");
+  }
+  list_category(*category, *reply.mutable_array());
+}
+
+void run_acl_getuser(Shared& shared, Session& /*session*/, const kv::Command& command,
+                     kv::Value& reply) {
+  if (shared.permissions.hides_users) return kv::set_error(reply, kUsersHidden);
+  if (shared.permissions.rule_of(command.args(2)) == nullptr) return kv::set_null(reply);
+  const kv::AccessRule rule = shown_rule(shared, command.args(2));
+  const auto add = [&map = *reply.mutable_map()](const char* key) -> kv::Value& {
+    map.add_values()->set_bulk(key);
+    return *map.add_values();
+  };
+  kv::Values& flags = *add("flags").mutable_set();
+  flags.add_values()->set_bulk(rule.enabled() ? "on" : "off");
+  if (rule.nopass()) flags.add_values()->set_bulk("nopass");
+  kv::Values& passwords = *add("passwords").mutable_array();
+  for (const Bytes& hash : rule.passwords()) passwords.add_values()->set_bulk(hash);
+  add("commands").set_bulk(kv::describe_commands(rule));
+  add("keys").set_bulk(kv::describe_keys(rule));
+  add("channels").set_bulk(kv::describe_channels(rule));
+  add("selectors").mutable_array();
+}
+
+void run_acl_list(Shared& shared, Session& /*session*/, const kv::Command& /*command*/,
+                  kv::Value& reply) {
+  if (shared.permissions.hides_users) return kv::set_error(reply, kUsersHidden);
+  for (const Bytes& name : names_of_users(shared)) {
+    reply.mutable_array()->add_values()->set_bulk(
+        fmt::format("user {} {}", name, kv::describe_rule(shown_rule(shared, name), false)));
+  }
+}
+
+void run_acl_users(Shared& shared, Session& /*session*/, const kv::Command& /*command*/,
+                   kv::Value& reply) {
+  if (shared.permissions.hides_users) return kv::set_error(reply, kUsersHidden);
+  for (const Bytes& name : names_of_users(shared))
+    reply.mutable_array()->add_values()->set_bulk(name);
+}
+
+void run_acl_whoami(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
+                    kv::Value& reply) {
+  reply.set_bulk(Bytes(user_name(session.login)));
+}
+
+void refuse_acl_change(Shared& /*shared*/, Session& /*session*/, const kv::Command& /*command*/,
+                       kv::Value& reply) {
+  kv::set_error(reply,
+                "ERR the cluster stores the rules, and operators change them with `steward acl`");
+}
+
+}  // namespace steward::gateway

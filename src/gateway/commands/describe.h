@@ -1,0 +1,44 @@
+// What the gateway tells about itself: COMMAND and its subcommands, CLIENT LIST, INFO.
+#pragma once
+
+#include <string>
+
+#include "gateway/commands/local_commands.h"
+
+namespace steward::gateway {
+
+void run_command(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
+void run_command_count(Shared& shared, Session& session, const kv::Command& command,
+                       kv::Value& reply);
+void run_command_docs(Shared& shared, Session& session, const kv::Command& command,
+                      kv::Value& reply);
+void run_command_getkeys(Shared& shared, Session& session, const kv::Command& command,
+                         kv::Value& reply);
+void run_command_info(Shared& shared, Session& session, const kv::Command& command,
+                      kv::Value& reply);
+void run_command_list(Shared& shared, Session& session, const kv::Command& command,
+                      kv::Value& reply);
+
+std::string upper_case(std::string_view name);
+
+// HELP of any command that has subcommands.
+void run_help(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
+
+// One line of CLIENT LIST, without its end. The names that the client chose are cut to a length.
+std::string describe_session(const Session& session, Instant now,
+                             std::size_t longest = std::string::npos);
+
+// What INFO shows, without memory and keyspace, which only the service knows.
+struct InfoText {
+  std::string text;
+  bool wants_keyspace = false;
+  bool wants_memory = false;
+};
+InfoText describe_gateway(const Shared& shared, const kv::Command& command);
+
+// These sections, as they follow `before`.
+std::string describe_memory(const std::string& before, const kv::Memory& memory);
+std::string describe_keyspace(const std::string& before, std::int64_t keys,
+                              std::uint64_t deadlines);
+
+}  // namespace steward::gateway

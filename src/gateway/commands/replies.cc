@@ -1,0 +1,65 @@
+#include "gateway/commands/replies.h"
+
+#include <utility>
+
+#include "gateway/commands/config_commands.h"
+#include "service/request/checked_command.h"
+#include "service/request/reply.h"
+
+namespace steward::gateway {
+
+// Clients repeat by themselves what was answered CLUSTERDOWN, as they may with reads; an error that
+// they do not know they hand to whoever asked.
+std::string error_text(const Error& error, bool wrote) {
+  const bool unknown = error.code == ErrorCode::kUnknown;
+  if (unknown && wrote) return "UNKNOWN " + error.message;
+  if (error.code == ErrorCode::kPermission) return "NOPERM " + error.message;
+  const bool unavailable =
+      unknown || error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kUnhealthy;
+  return (unavailable ? "CLUSTERDOWN " : "ERR ") + error.message;
+}
+
+std::optional<kv::Value> version_error(const kv::CommandSpec& spec, const kv::Command& command,
+                                       const kv::Value& reply) {
+  if (!reply.has_error()) return std::nullopt;
+  const bool is_unknown = spec.feature
+                              ? reply.error() == "ERR " + kv::unknown_command_error(command)
+                              : reply.error() == kv::kSyntaxError;
+  if (!is_unknown || !kv::CheckedCommand(spec, command).form().is_newer) return std::nullopt;
+  const Rules needed = Rules::first_with(spec.feature.value_or(Feature::kExpiry));
+  kv::Value error;
+  const std::string start = spec.feature ? "ERR unknown command '" : "ERR unknown option of '";
+  const std::string unknown = spec.stands_for.empty()
+                                  ? start + command.args(0)
+                                  : "ERR Unknown option '" + Bytes(kEventsParameter);
+  kv::set_error(error, unknown + "': Steward supports it from cluster version " +
+                           std::to_string(needed.number()) +
+                           " on, and an operator raises the version with `steward rules --raise`");
+  return error;
+}
+
+// Servers and rules that do not tell it have no limit.
+kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memory>& memory,
+                             const Bytes& keyspace_events) {
+  kv::Value reply;
+  reply.ParseFromString(settings);
+  if (kv::Value* limit = setting_in(reply, kMemoryParameter)) {
+    limit->set_bulk(std::to_string(memory ? memory->limit() : 0));
+  }
+  if (kv::Value* events = setting_in(reply, kEventsParameter)) events->set_bulk(keyspace_events);
+  return reply;
+}
+
+kv::Value completed_info(InfoText info, const kv::Value& keys,
+                         const std::optional<kv::Memory>& memory) {
+  std::string& text = info.text;
+  if (keys.has_integer() && info.wants_memory && memory) text += describe_memory(text, *memory);
+  if (keys.has_integer() && info.wants_keyspace) {
+    text += describe_keyspace(text, keys.integer(), memory ? memory->deadlines() : 0);
+  }
+  kv::Value reply;
+  reply.mutable_verbatim()->set_text(std::move(text));
+  return reply;
+}
+
+}  // namespace steward::gateway

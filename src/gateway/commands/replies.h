@@ -1,0 +1,33 @@
+// Turns what the cluster answers into what a Redis client is told.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "common/result.h"
+#include "gateway/commands/describe.h"
+#include "gateway/resp.h"
+#include "service/request/kv.pb.h"
+
+namespace steward::gateway {
+
+// The error for a request without an answer. `wrote` says whether it had a write.
+std::string error_text(const Error& error, bool wrote);
+
+// The gateway has passed this command, so the cluster's version must be too old if the service
+// does not know it. Returns the error that says so.
+std::optional<kv::Value> version_error(const kv::CommandSpec& spec, const kv::Command& command,
+                                       const kv::Value& reply);
+
+// These add what only the cluster knows to the replies to CONFIG GET and INFO.
+kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memory>& memory,
+                             const Bytes& keyspace_events);
+kv::Value completed_info(InfoText info, const kv::Value& keys,
+                         const std::optional<kv::Memory>& memory);
+
+// The reply to an EXEC whose watched keys have changed.
+inline BytesView aborted_transaction(Protocol protocol) {
+  return protocol == Protocol::kResp3 ? "_\r\n" : "*-1\r\n";
+}
+
+}  // namespace steward::gateway

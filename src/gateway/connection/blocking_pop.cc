@@ -1,0 +1,125 @@
+#include "gateway/connection/blocking_pop.h"
+
+#include <algorithm>
+
+#include "gateway/subscriptions/fan_out.h"
+#include "service/commands/command_table.h"
+#include "service/request/blocking.h"
+
+namespace steward::gateway {
+namespace {
+
+// A much longer timeout would overflow the clock.
+constexpr std::uint64_t kCenturyMs = std::chrono::years(100) / 1ms;
+constexpr std::size_t kBytesPerHeldArgument = 96;  // with its place in a queue
+// No common library gives up on a blocking pop sooner than this.
+constexpr Duration kPromptPop = 1s;
+
+}  // namespace
+
+kv::Command BlockingPop::begin_step(const kv::CommandSpec& spec, kv::Command command,
+                                    bool is_alone) {
+  if (state_ == State::kNone && !begin(spec, command)) return command;
+  const bool expects_elements = std::exchange(is_busy_, false) || state_ == State::kFound;
+  auto read = is_alone && !expects_elements ? make_read() : std::nullopt;
+  state_ = read ? State::kReading : State::kPopping;
+  return read ? *std::move(read) : std::move(command);
+}
+
+bool BlockingPop::begin(const kv::CommandSpec& spec, const kv::Command& command) {
+  const auto timeout = kv::timeout_of(spec, command);
+  if (!timeout.ok()) return false;
+  const std::chrono::milliseconds limit(std::min(*timeout, kCenturyMs));
+  begun_at_ = shared_.host.now();
+  if (limit > 0ms) deadline_ = begun_at_ + limit;
+  if (shared_.fan_out) id_ = shared_.fan_out->waiters().next_id();
+  spec_ = &spec;
+  command_ = command;
+  for (const Bytes& argument : command.args()) {
+    held_bytes_ += argument.size() + kBytesPerHeldArgument;
+  }
+  return true;
+}
+
+// A command that may be invalid or forbidden is left to the servers, which report that at once.
+std::optional<kv::Command> BlockingPop::make_read() const {
+  const Permissions& rules = shared_.permissions;
+  if (!kv::has_valid_options(*spec_, command_) || !rules.is_current ||
+      rules.permit(session_.login).check({*spec_, command_})) {
+    return std::nullopt;
+  }
+  kv::Command read;
+  read.add_args("exists");
+  for (const Bytes& key : kv::sources_of(*spec_, command_)) read.add_args(key);
+  if (rules.table.permit_of_key("").check(kv::check(read))) return std::nullopt;
+  return read;
+}
+
+std::optional<OrderedPop> BlockingPop::ordered_pop() const {
+  if (state_ != State::kPopping || spec_->moves()) return std::nullopt;
+  return OrderedPop{spec_->type, kv::takes_upper_end(*spec_, command_)};
+}
+
+bool BlockingPop::falls_asleep(const kv::Value& reply) {
+  if (state_ == State::kNone) return false;
+  if (is_reading() && (reply.has_error() || reply.integer() > 0)) {
+    state_ = State::kFound;
+    return true;
+  }
+  if (!is_reading() && !reply.has_null() && !reply.has_null_array()) {
+    is_busy_ = !session_.is_blocked && !reply.has_error();
+    return false;
+  }
+  state_ = State::kAsleep;
+  if (session_.is_blocked) {
+    shared_.fan_out->waiters().note_empty(id_);
+  } else if (shared_.fan_out && !is_overdue()) {
+    join_waiters();
+  }
+  return true;
+}
+
+void BlockingPop::join_waiters() {
+  shared_.fan_out->waiters().add(
+      id_, {kv::sources_of(*spec_, command_), spec_->type, session_.login, session_.wake});
+  session_.is_blocked = true;
+}
+
+bool BlockingPop::has_waited() const {
+  return session_.is_blocked ||
+         (state_ != State::kNone && shared_.host.now() - begun_at_ >= kPromptPop);
+}
+
+std::optional<kv::Value> BlockingPop::give_up() {
+  if (state_ == State::kFound) return std::nullopt;
+  kv::Value reply;
+  if (!session_.is_blocked || is_overdue()) {
+    reply.mutable_null_array();  // BLMOVE too, although it has a plain null in a transaction.
+  } else {
+    const std::string& error = refusal_.empty() ? shared_.fan_out->waiters().error(id_) : refusal_;
+    if (error.empty()) return std::nullopt;
+    reply.set_error(error);
+  }
+  finish();
+  return reply;
+}
+
+std::optional<kv::Command> BlockingPop::next_attempt() {
+  if (state_ == State::kFound || shared_.fan_out->waiters().take_turn(id_)) return command_;
+  return std::nullopt;
+}
+
+void BlockingPop::stand_aside() {
+  if (session_.is_blocked) shared_.fan_out->waiters().stand_aside(id_);
+}
+
+void BlockingPop::finish() {
+  if (state_ == State::kNone) return;
+  if (std::exchange(session_.is_blocked, false)) shared_.fan_out->waiters().remove(id_);
+  state_ = State::kNone;
+  deadline_.reset();
+  command_ = kv::Command();
+  held_bytes_ = 0;
+}
+
+}  // namespace steward::gateway

@@ -1,0 +1,79 @@
+// The blocking pop of one connection, from its first attempt to its reply. An attempt reads whether
+// a key exists, and has the pop ordered only if one does. Each of these steps is the last command
+// of a round. Between them the pop is asleep, and only then can it time out or be cancelled.
+// Not thread-safe. Both references outlive it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "gateway/connection/popped_elements.h"
+#include "gateway/session.h"
+#include "service/request/command_spec.h"
+
+namespace steward::gateway {
+
+class BlockingPop {
+ public:
+  BlockingPop(Shared& shared, Session& session) : shared_(shared), session_(session) {}
+  ~BlockingPop() { finish(); }
+  BlockingPop(const BlockingPop&) = delete;
+  BlockingPop& operator=(const BlockingPop&) = delete;
+
+  // Returns the command to send, which is either the given one or a read. `spec` blocks. If the
+  // timeout is invalid, nothing begins, and the servers report the error.
+  kv::Command begin_step(const kv::CommandSpec& spec, kv::Command command, bool is_alone);
+  bool is_reading() const { return state_ == State::kReading; }
+  // Whether that read has to be ordered.
+  bool needs_latest_state() const { return shared_.linearizable_reads && !session_.is_blocked; }
+  // It is nullopt unless the round can take elements that would have to be returned.
+  std::optional<OrderedPop> ordered_pop() const;
+  // Takes the last reply of a round. If it returns true, the reply is withheld.
+  bool falls_asleep(const kv::Value& reply);
+  // Any other outcome of a step ends the pop, so one that may have succeeded is never repeated.
+  void end_round() {
+    if (!is_asleep()) finish();
+  }
+  void finish();
+
+  bool is_asleep() const { return state_ == State::kAsleep || state_ == State::kFound; }
+  // Whether it has waited for an element, or for so long that its client may have given up.
+  bool has_waited() const;
+  // Ask these two, in this order, in each turn while it is asleep. The first ends the pop and
+  // returns its reply if it cannot wait any longer. The second returns the command to try again.
+  std::optional<kv::Value> give_up();
+  std::optional<kv::Command> next_attempt();
+  // The connection needs a turn at this time.
+  std::optional<Instant> deadline() const { return deadline_; }
+  // From now on, pops give up with this error.
+  void refuse_to_wait(std::string error) { refusal_ = std::move(error); }
+  // The client does not read its replies, which must not delay the other waiters.
+  void stand_aside();
+
+  std::size_t held_bytes() const { return held_bytes_; }
+
+ private:
+  enum class State : std::uint8_t { kNone, kReading, kFound, kPopping, kAsleep };
+
+  bool is_overdue() const { return deadline_ && shared_.host.now() >= *deadline_; }
+  bool begin(const kv::CommandSpec& spec, const kv::Command& command);
+  std::optional<kv::Command> make_read() const;
+  void join_waiters();
+
+  Shared& shared_;
+  Session& session_;
+  State state_ = State::kNone;
+  std::uint64_t id_ = 0;  // among the KeyWaiters
+  Instant begun_at_;
+  std::optional<Instant> deadline_;
+  const kv::CommandSpec* spec_ = nullptr;
+  kv::Command command_;
+  bool is_busy_ = false;  // The last pop did not have to wait, so the next one skips the read.
+  std::size_t held_bytes_ = 0;
+  std::string refusal_;
+};
+
+}  // namespace steward::gateway

@@ -1,0 +1,106 @@
+// One Redis client's stream: carries bytes between it, its Connection and the backend. Everything
+// runs on the one thread of the host.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "gateway/connection/common.h"
+
+namespace steward::gateway {
+
+// Alive as long as Common lists it or an operation of it is pending.
+class Client : public std::enable_shared_from_this<Client> {
+ public:
+  Client(Common& common, std::unique_ptr<Stream> stream, std::string address);
+
+  void start();
+  void end();
+  // Ends it, and logs why.
+  void evict(const std::string& reason);
+  // Whether it has been silent for so long that a new client may have its place.
+  bool dispensable(Duration now) const;
+  // Whether it only seems stalled: a socket is writable again only after a megabyte or so.
+  bool has_read_on();
+
+  // Goes on when its turn has come, after it has waited for room in the buffers.
+  void resume();
+  // Gives it a turn, unless it will have one anyway.
+  void wake();
+  void on_new_rules() { connection_->on_new_rules(); }
+  // Call it every second. It may end the client.
+  void tick(Duration now);
+  // The request that has waited for the scheduler, and the end of it.
+  Connection::Request take_request() { return *std::exchange(request_, std::nullopt); }
+  void answered(const Result<Bytes>& result, std::optional<PoppedElements> popped = {});
+
+  // When the gateway stops: refuses what has not left; whether all is answered; gives up the rest.
+  void stop();
+  bool all_answered();
+  void give_up();
+
+  // Also from Common's end; nothing of Common is touched afterwards.
+  void close();
+
+ private:
+  enum class Phase { kGreeting, kHandshake, kServing };
+  enum class Wait { kInput, kRoom, kTurn, kAnswer, kOutput, kWake };
+  // What is left of a turn.
+  struct Budget {
+    std::size_t input;   // bytes
+    std::size_t work;    // see Connection::Turn
+    std::size_t output;  // bytes
+  };
+  // A short one is taken at once; long ones go round, with all short ones in between.
+  static constexpr Budget kShortTurn{4 << 10, 32, 16 << 10};
+  static constexpr Budget kLongTurn{16 << 10, 256, 256 << 10};
+
+  void limit_handshake();
+  void greet();
+  void begin_handshake();
+  void shake_hands();
+  void go_on_with_handshake();
+  void refuse_handshake(const std::string& reason);
+  void note_standing();
+  void wait_readable();
+  void wait_writable();
+  void wait_blocked();
+  void wait_held();
+  bool has_left_pop();
+  void probe_reader();
+  void after(Duration pause, void (Client::*step)());
+  void take_turn(Budget budget);
+  bool read(Budget& budget);
+  void work(Budget& budget);
+  void schedule_request();
+  void end_pause();
+  bool write(Budget& budget);
+  void note_moved(std::size_t bytes);
+  void note_holding();
+
+  Common& common_;
+  const std::uint64_t number_;
+  const std::string address_;
+  const std::unique_ptr<Stream> stream_;
+  std::unique_ptr<Connection> connection_;  // null once closed
+  Phase phase_ = Phase::kServing;
+  Host::Timer deadline_;  // of the handshake, a pause or a pop
+  Bytes outgoing_;
+  std::size_t sent_ = 0;         // of outgoing_
+  std::size_t undelivered_ = 0;  // in the socket, at waits_since_
+  bool listed_ = false;          // among the strangers
+  Wait wait_ = Wait::kInput;
+  Duration waits_since_{};
+  Duration stall_{};       // how long the client was waited for, since it last moved much
+  std::size_t moved_ = 0;  // bytes since then
+  std::optional<Connection::Request> request_;  // that has yet to leave
+  std::optional<Duration> pops_since_;          // while its request is an OrderedPop
+  std::optional<PoppedElements> popped_;  // until their reply, which ends the output, is written
+  bool is_paused_ = false;                // The request is not in the scheduler yet.
+  bool watches_input_ = false;            // That wait goes on while messages are written.
+  bool reading_ = false;      // until the socket is empty, so that a pipeline travels as one
+  std::size_t gathered_ = 0;  // bytes meanwhile
+  bool finished_ = false;     // the client sends no more
+};
+
+}  // namespace steward::gateway

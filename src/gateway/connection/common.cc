@@ -1,0 +1,197 @@
+#include "gateway/connection/common.h"
+
+#include <algorithm>
+
+#include "common/check.h"
+#include "common/log.h"
+#include "gateway/connection/client.h"
+#include "gateway/login/password_checker.h"
+#include "gateway/subscriptions/fan_out.h"
+
+namespace steward::gateway {
+namespace {
+
+constexpr std::chrono::seconds kTickInterval(1);
+constexpr Duration kStopInterval = 10ms;
+// Subscriptions that a gateway cannot withdraw in this time lapse by themselves.
+constexpr Duration kLongestWithdrawal = 1s;
+constexpr Duration kSearchInterval = 100ms;  // for clients that may give way
+
+}  // namespace
+
+Error cluster_is_silent() {
+  return {ErrorCode::kUnavailable, "the cluster does not answer: nothing was done"};
+}
+
+Common::Common(Host& environment, connect::Backend& service) : host(environment), backend(service) {
+  shared.password_checker = std::make_shared<PasswordChecker>(host);
+  shared.fan_out = std::make_shared<FanOut>(backend, seen, shared);
+  shared.fan_out->pace_by(deliveries);
+  shared.backend_facts = [this] {
+    auto facts = backend.facts();
+    facts.emplace_back("steward_requests_under_way", std::to_string(scheduler.under_way()));
+    facts.emplace_back("steward_requests_waiting", std::to_string(scheduler.waiting()));
+    facts.emplace_back("steward_buffered_bytes", std::to_string(buffers.shared_bytes()));
+    facts.emplace_back("steward_unanswered_pops", std::to_string(pops->size()));
+    facts.emplace_back("steward_elements_to_return", std::to_string(pops->returns().held()));
+    return facts;
+  };
+}
+
+Common::~Common() {
+  for (const auto& [number, client] : clients) client->close();
+  if (!pops->is_idle()) {
+    log::warning(
+        "jobs may be lost: the gateway ends with {} unanswered pops, and with {} elements that "
+        "it has not returned",
+        pops->size(), pops->returns().held());
+  }
+}
+
+void Common::start() {
+  rules_watch_ = std::make_shared<RulesWatch>(host, backend, seen, shared.permissions, [this] {
+    for (const auto& [number, client] : clients) client->on_new_rules();
+  });
+  rules_watch_->start();
+  tick();
+}
+
+void Common::tick() {
+  tick_ = host.after(kTickInterval, [this] { tick(); });
+  const Duration time = now();
+  for (auto next = clients.begin(); next != clients.end();) (next++)->second->tick(time);
+  shared.fan_out->waiters().pass_seconds(kTickInterval.count());
+  shared.fan_out->check_confirmation();
+  pops->tick(time, shared.request_deadline);
+  for (const std::uint64_t number : buffers.overdue(now())) {
+    Client& client = *clients.at(number);
+    if (client.has_read_on()) continue;
+    client.evict(
+        "it kept memory without going on: send commands whole, and read replies as they come");
+  }
+  settle();
+}
+
+bool Common::make_room() {
+  if (clients.size() < shared.max_connections) return true;
+  shared.rejected.add("closed a connection: there are as many clients as may be, " +
+                      std::to_string(shared.max_connections));
+  if (strangers.empty()) return end_silent();
+  strangers.begin()->second->end();
+  return true;
+}
+
+bool Common::end_silent() {
+  const Duration time = now();
+  if (silent_.empty() && time - searched_ >= kSearchInterval) {
+    searched_ = time;
+    for (const auto& [number, client] : clients) {
+      if (client->dispensable(time)) silent_.push_back(number);
+    }
+  }
+  while (!silent_.empty()) {
+    const auto found = clients.find(silent_.front());
+    silent_.pop_front();
+    if (found == clients.end() || !found->second->dispensable(time)) continue;
+    found->second->end();
+    return true;
+  }
+  return false;
+}
+
+void Common::admit(std::unique_ptr<Stream> stream, std::string address) {
+  STEWARD_CHECK(!stopping);
+  std::make_shared<Client>(*this, std::move(stream), std::move(address))->start();
+}
+
+void Common::settle() {
+  while (const auto number = buffers.one_too_many()) {
+    clients.at(*number)->evict(
+        strangers.contains(*number)
+            ? "too many send long commands before AUTH: say the password first"
+            : "the gateway's buffers are full: read replies as they come");
+  }
+  if (const auto number = buffers.next_to_read()) clients.at(*number)->resume();
+  const Duration time = now();
+  while (const auto number = scheduler.next(time)) {
+    send(*number, clients.at(*number)->take_request());
+  }
+  const auto wake = scheduler.wake_at(time);
+  if (!wake || (pause_ends_ && *pause_ends_ <= *wake)) return;
+  pause_ends_ = wake;
+  pause_ = host.after(*wake - time, [this] {
+    pause_ends_.reset();
+    settle();
+  });
+}
+
+void Common::send(std::uint64_t number, Connection::Request request) {
+  const auto on_answer = while_alive(
+      this,
+      [this, number](Result<connect::Answer> answer, std::optional<PoppedElements> popped = {}) {
+        answered(number, std::move(answer), std::move(popped));
+      });
+  // Celery records each job in a transaction, and exits with the only copy if that times out.
+  const bool is_awaited =
+      request.pop || (request.update && request.is_transaction && pops->follows_a_pop(now()));
+  auto done =
+      is_awaited ? pops->add(request.pop, now(), on_answer) : connect::Backend::Callback(on_answer);
+  const Scheduler::Weight weight = scheduler.weight(number);
+  const Packer::Kind kind{.update = request.update,
+                          .heavy = weight == Scheduler::Weight::kHeavy,
+                          .reads_values = request.load.values > 0,
+                          .has_deadline = !is_awaited};
+  if (weight == Scheduler::Weight::kBulky) {
+    return packer_->send_alone(kind, std::move(request.payload), std::move(done));
+  }
+  packer_->add(kind, std::move(request.payload), std::move(done));
+}
+
+void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
+                      std::optional<PoppedElements> popped) {
+  const auto tell = [this](std::uint64_t whom, const Result<Bytes>& result) {
+    if (const auto found = clients.find(whom); found != clients.end()) {
+      found->second->answered(result);
+    }
+  };
+  if (answer.ok()) {
+    seen = std::max(seen, answer->sequence);
+    scheduler.answered(number, answer->result.size(), now());
+    if (const auto found = clients.find(number); found != clients.end()) {
+      found->second->answered(std::move(answer->result), std::move(popped));
+    } else if (popped) {
+      pops->returns().add(*std::move(popped));
+    }
+  } else {
+    for (const std::uint64_t waiter : scheduler.failed(number, now())) {
+      tell(waiter,
+           answer.error().code == ErrorCode::kPermission ? answer.error() : cluster_is_silent());
+    }
+    tell(number, answer.error());
+  }
+  settle();
+}
+
+void Common::stop(Duration patience, Host::Task done) {
+  stopping = true;
+  for (const auto& [number, client] : std::map(clients)) client->stop();
+  finish(now() + patience, std::move(done));
+}
+
+// Looks again and again: no event tells that a client has received what was written.
+void Common::finish(Duration deadline, Host::Task done) {
+  const bool late = now() >= deadline;
+  for (const auto& [number, client] : std::map(clients)) {
+    if (late) client->give_up();
+    if (late || client->all_answered()) client->end();
+  }
+  if (clients.empty() && (late || pops->is_idle())) {
+    shared.fan_out->waiters().pass_seconds(KeyWaiters::kUnusedSeconds);
+    if (late || shared.fan_out->is_idle()) return done();
+    deadline = std::min(deadline, now() + kLongestWithdrawal);
+  }
+  stop_ = host.after(kStopInterval,
+                     [this, deadline, done = std::move(done)] { finish(deadline, done); });
+}
+
+}  // namespace steward::gateway

@@ -1,0 +1,72 @@
+// The gateway's listener: accepts Redis clients and carries bytes between their sockets, their
+// Connections and the backend. Runs on the one thread of its io_context.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "client/connect/backend.h"
+#include "common/result.h"
+#include "common/samples.h"
+#include "common/time.h"
+#include "gateway/socket/access.h"
+
+namespace boost::asio {
+class io_context;
+}
+
+namespace steward::gateway {
+
+struct GatewayOptions {
+  std::string host = "127.0.0.1";
+  std::uint16_t port = 0;  // 0: any free one
+  bool linearizable_reads = false;
+  bool accountability = false;               // unless the backend knows
+  bool unnamed_apart = false;                // as in Users
+  std::uint32_t max_connections = 10'000;    // fewer, if the system does not allow so many
+  std::size_t max_handshakes = 1000;         // of TLS, under way; the oldest gives way
+  AccessFiles access;                        // who may use it
+  bool may_be_open = true;                   // whether anybody may, from other machines
+  std::size_t servers = 0;                   // to which the backend connects
+  std::size_t window_scale = 1;              // as wire::window_scale says of the cluster
+  std::size_t max_queued_bytes = 256 << 20;  // of the messages for all subscribers
+  bool any_database = false;                 // SELECT takes every number for database 0.
+  // Subscribers are disconnected when the cluster has not confirmed them for so long, unless it is
+  // 0.
+  Duration subscriber_timeout{0};
+  Duration request_deadline = connect::kRequestDeadline;  // It should equal the backend's.
+};
+
+class Gateway {
+ public:
+  // The backend needs room for so many more requests than usual, because pops outlast their
+  // deadline.
+  static constexpr std::size_t kExtraRequests = 1024;
+
+  // Binds and begins to accept. Says in the log when anybody may come from other machines, or, if
+  // it may not be open, is kBadInput. `context` and `backend` outlive the gateway; calls of the
+  // backend that are under way when the gateway ends may still complete, to no effect.
+  static Result<std::unique_ptr<Gateway>> listen(boost::asio::io_context& context,
+                                                 const GatewayOptions& options,
+                                                 connect::Backend& backend);
+  ~Gateway();  // closes every connection; on the context's thread, or when that has stopped
+
+  std::uint16_t port() const;
+  std::string addresses() const;  // on which it listens, for the log
+  void measure(metrics::Samples& samples) const;
+
+  // Takes no more clients or commands, answers those that it has sent on, refuses those that it has
+  // only read, and calls `done` when every connection is closed: after `patience` at the latest.
+  // Once, on the context's thread.
+  void stop(Duration patience, std::function<void()> done);
+
+ private:
+  class Impl;
+  explicit Gateway(std::shared_ptr<Impl> impl);
+
+  std::shared_ptr<Impl> impl_;
+};
+
+}  // namespace steward::gateway

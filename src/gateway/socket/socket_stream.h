@@ -1,0 +1,19 @@
+// The Stream of a real socket, with or without TLS.
+#pragma once
+
+#include <boost/asio/ip/tcp.hpp>
+#include <memory>
+#include <string>
+
+#include "gateway/connection/stream.h"
+#include "gateway/socket/tls.h"
+
+namespace steward::gateway {
+
+// As people write it: "[::1]:6379".
+std::string name_of(const boost::asio::ip::tcp::endpoint& endpoint);
+
+// `tls` is null for a plain connection.
+std::unique_ptr<Stream> stream_of(boost::asio::ip::tcp::socket socket, const TlsServer* tls);
+
+}  // namespace steward::gateway

@@ -1,0 +1,172 @@
+#include "gateway/subscriptions/key_waiters.h"
+
+#include <algorithm>
+
+namespace steward::gateway {
+namespace {
+
+std::size_t weight_of_key(BytesView key, BytesView login) { return key.size() + login.size() + 64; }
+
+}  // namespace
+
+// --- waiters
+
+void KeyWaiters::add(Id id, Wait wait) {
+  const Bytes login = wait.login.SerializeAsString();
+  Waiter& waiter = waiters_.emplace(id, Waiter{login, std::move(wait.wake), id}).first->second;
+  if (wait.keys.size() > kMaxKeys) {
+    waiter.error = "ERR a command can wait for at most 1024 keys: use several connections";
+    return;
+  }
+  if (bytes_ + added_bytes(wait, login) > kMaxBytes) {
+    waiter.error = "ERR the clients of this gateway wait for too many keys: use another gateway";
+    return;
+  }
+  for (const Bytes& key : wait.keys) {
+    const auto queue = queues_.try_emplace({key, wait.type}).first;
+    const auto [entry, is_new] = queue->second.handles.try_emplace(login);
+    if (is_new) {
+      entry->second = subscribe(queue, login, 0);
+      bytes_ += weight_of_key(key, login);
+    }
+    if (subscriptions_.at(entry->second).waiters++ == 0) used_bytes_ += weight_of_key(key, login);
+    queue->second.waiters.insert(id);
+    waiter.queues.push_back(queue);
+  }
+  note_empty(id);
+}
+
+std::size_t KeyWaiters::added_bytes(const Wait& wait, const Bytes& login) const {
+  std::size_t bytes = 0;
+  for (const Bytes& key : wait.keys) {
+    const auto queue = queues_.find({key, wait.type});
+    if (queue == queues_.end() || !queue->second.handles.contains(login)) {
+      bytes += weight_of_key(key, login);
+    }
+  }
+  return bytes;
+}
+
+void KeyWaiters::note_empty(Id id) {
+  const Waiter& waiter = waiters_.at(id);
+  for (const auto& queue : waiter.queues) {
+    if (queue->second.ready_at < waiter.tried_at) queue->second.ready_at = 0;
+  }
+}
+
+bool KeyWaiters::take_turn(Id id) {
+  Waiter& waiter = waiters_.at(id);
+  waiter.stands_aside = false;
+  const auto is_next = [&](const auto& queue) { return next_in(queue->second) == &waiter; };
+  if (std::ranges::none_of(waiter.queues, is_next)) return false;
+  waiter.tried_at = ++events_;
+  return true;
+}
+
+void KeyWaiters::stand_aside(Id id) {
+  Waiter& waiter = waiters_.at(id);
+  waiter.stands_aside = true;
+  for (const auto& queue : waiter.queues) wake_next(queue->second);
+}
+
+void KeyWaiters::remove(Id id) {
+  leave_queues(id);
+  waiters_.erase(id);
+}
+
+void KeyWaiters::leave_queues(Id id) {
+  Waiter& waiter = waiters_.at(id);
+  for (const auto& queue : std::exchange(waiter.queues, {})) {
+    queue->second.waiters.erase(id);
+    wake_next(queue->second);
+    const Handle handle = queue->second.handles.at(waiter.login);
+    Subscription& subscription = subscriptions_.at(handle);
+    if (--subscription.waiters > 0) continue;
+    subscription.unused_seconds = 0;
+    used_bytes_ -= weight_of_key(queue->first.first, waiter.login);
+    if (bytes_ - used_bytes_ > kMaxUnusedBytes) drop_unused(handle);
+  }
+}
+
+// The waiter that has its turn, or null.
+const KeyWaiters::Waiter* KeyWaiters::next_in(const Queue& queue) const {
+  if (queue.ready_at == 0) return nullptr;
+  for (const Id id : queue.waiters) {
+    if (const Waiter& waiter = waiters_.at(id); !waiter.stands_aside) return &waiter;
+  }
+  return nullptr;
+}
+
+void KeyWaiters::wake_next(const Queue& queue) const {
+  if (const Waiter* next = next_in(queue)) next->wake();
+}
+
+// --- subscriptions
+
+KeyWaiters::Handle KeyWaiters::subscribe(Queues::iterator queue, const Bytes& login,
+                                         std::size_t waiters) {
+  kv::Topic topic;
+  topic.set_kind(kv::Topic::KEY);
+  topic.set_name(queue->first.first);
+  topic.mutable_login()->ParseFromString(login);
+  const Handle handle = host_.subscribe(topic);
+  subscriptions_.emplace(handle, Subscription{queue, login, waiters});
+  return handle;
+}
+
+void KeyWaiters::drop_unused(Handle handle) {
+  const auto node = subscriptions_.extract(handle);
+  if (node.empty()) return;
+  const auto queue = node.mapped().queue;
+  host_.unsubscribe(handle);
+  bytes_ -= weight_of_key(queue->first.first, node.mapped().login);
+  queue->second.handles.erase(node.mapped().login);
+  if (queue->second.handles.empty()) queues_.erase(queue);
+}
+
+void KeyWaiters::pass_seconds(int seconds) {
+  for (auto next = subscriptions_.begin(); next != subscriptions_.end();) {
+    auto& [handle, subscription] = *next++;
+    if (subscription.waiters > 0) continue;
+    subscription.unused_seconds += seconds;
+    if (subscription.unused_seconds >= kUnusedSeconds) drop_unused(handle);
+  }
+}
+
+void KeyWaiters::on_notice(const kv::Follower::Notice& notice) {
+  using Kind = kv::Follower::Notice::Kind;
+  for (const Handle handle : notice.handles) {
+    const auto found = subscriptions_.find(handle);
+    if (found == subscriptions_.end()) continue;
+    auto& [name, queue] = *found->second.queue;
+    if (notice.kind == Kind::kEnded) {
+      on_ended(handle, notice.error);
+    } else if (notice.kind == Kind::kSubscribed ||
+               notice.message.value() == kv::type_name(name.second)) {
+      found->second.is_confirmed = true;
+      queue.ready_at = ++events_;
+      wake_next(queue);
+    }
+  }
+}
+
+// A subscription that has worked is made again. If it was revoked, the servers refuse the new one.
+void KeyWaiters::on_ended(Handle handle, const std::string& error) {
+  const Subscription ended = subscriptions_.at(handle);
+  Queue& queue = ended.queue->second;
+  if (ended.is_confirmed && ended.waiters > 0) {
+    subscriptions_.erase(handle);
+    queue.handles[ended.login] = subscribe(ended.queue, ended.login, ended.waiters);
+    return;
+  }
+  for (const Id id : std::set(queue.waiters)) {
+    Waiter& waiter = waiters_.at(id);
+    if (waiter.login != ended.login) continue;
+    waiter.error = error;
+    leave_queues(id);
+    waiter.wake();
+  }
+  drop_unused(handle);
+}
+
+}  // namespace steward::gateway
