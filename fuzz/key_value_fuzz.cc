@@ -1,4 +1,4 @@
-// service/kv: requests of any bytes against the store get an answer within the limits, queries
+// Requests of any bytes against the store get an answer within the limits, queries
 // change nothing, and the pages that it hands out bring it back.
 // Inputs that start with an odd byte are such pages themselves.
 #include "fuzz/input.h"

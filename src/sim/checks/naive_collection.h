@@ -1,5 +1,5 @@
 // One hash, set, list or sorted set as a plain vector. It knows only the commands and options of
-// workloads/collection_commands.h, and shares no code with service/collections/.
+// workloads/collection_commands.h, and shares no code with the store.
 #pragma once
 
 #include <cstddef>
