@@ -22,7 +22,9 @@ class LocalConnection {
  public:
   explicit LocalConnection(kv::KvStore& store) : LocalConnection(store, {}) {}
   LocalConnection(kv::KvStore& store, std::optional<gateway::Access> access) : store_(store) {
-    if (access) shared_.passwords = [passwords = *access->passwords()] { return &passwords; };
+    if (access && access->passwords()) {
+      shared_.passwords = [passwords = *access->passwords()] { return &passwords; };
+    }
     connection_ = std::make_unique<gateway::Connection>(shared_, "test:1", "test:2");
   }
 

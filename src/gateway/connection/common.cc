@@ -119,7 +119,7 @@ void Common::settle() {
   const auto wake = scheduler.wake_at(time);
   if (!wake || (pause_ends_ && *pause_ends_ <= *wake)) return;
   pause_ends_ = wake;
-  pause_ = host.after(*wake - time, [this] {
+  pause_ = host.after(std::max(*wake - now(), Duration(0)), [this] {
     pause_ends_.reset();
     settle();
   });
