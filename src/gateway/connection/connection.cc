@@ -473,6 +473,7 @@ void Connection::fill_all(std::string_view error) {
 
 void Connection::finish_round() {
   exchange_.reset();
+  reader_.end_round();
   pop_.end_round();
   slots_.clear();
   round_cost_ = round_arguments_ = 0;

@@ -40,6 +40,8 @@ class Reader final : public audit::ReadTracker {
   // The connection has received a message with this source, which counts as a read.
   void note(const audit::Response& source, const std::string& name);
 
+  // A request may fail without a response, and its user cannot be evicted while it is held here.
+  void end_round() { user_.reset(); }
   void reset();
   std::size_t size() const { return own_.size(); }
 
