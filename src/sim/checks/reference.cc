@@ -22,7 +22,7 @@ constexpr std::uint64_t kBytesMovedAfterBatch = 128 << 10;
 
 BuiltInService& store_in(StateMachine& service) {
   auto* account = dynamic_cast<NaiveAccount*>(&service);
-  return account != nullptr ? account->store() : built_in_of(service);
+  return account != nullptr ? account->store() : dynamic_cast<BuiltInService&>(service);
 }
 
 }  // namespace
@@ -64,7 +64,7 @@ void Reference::compare_with(NaiveStore& model) {
     names.emplace(keys_->clients[i], keys_->client_name(i));
   }
   auto& account = dynamic_cast<NaiveAccount&>(*service_);
-  account.store().name_clients(std::move(names));
+  account.store().name_clients(names);
   account.compare_with(model);
 }
 

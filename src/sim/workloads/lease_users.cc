@@ -240,6 +240,12 @@ std::shared_ptr<LeaseUsers::Call> LeaseUsers::prepare(User& user, const kv::Requ
 void LeaseUsers::send(const std::shared_ptr<Call>& call) {
   SiteClients& clients = call->user.clients;
   if (!clients.are_asking()) return pause(call->user);
+  if (!call->user.reserves && !call->exchange.is_tracked()) {
+    // A library that is too old to reserve also cannot follow a graph that starts later.
+    kv::Request request = call->exchange.request();
+    request.clear_can_track();
+    call->attempt.payload = request.SerializeAsString();
+  }
   const auto done = [this, call](const Result<Bytes>& result) { receive(call, result); };
   call->attempt.update ? clients.submit(call->attempt.payload, done)
                        : clients.query(call->attempt.payload, done);
@@ -251,8 +257,9 @@ void LeaseUsers::receive(const std::shared_ptr<Call>& call, const Result<Bytes>&
   if (!result || !user.clients.are_asking()) return pause(user);
   kv::Response response;
   const auto progress = call->exchange.take(*result, wall_clock_of(user), response);
-  if (!progress || *progress == Progress::kSenseless || call->exchange.timing().has_given_up()) {
-    return pause(user);
+  if (!progress || call->exchange.timing().has_given_up()) return pause(user);
+  if (*progress == Progress::kSenseless) {
+    return env_.checker.violation("leases: the exchange finds no sense in an answer");
   }
   call->replies.MergeFrom(response);
   if (*progress == Progress::kDone) {
