@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/check.h"
 #include "service/audit/account.h"
 
 namespace steward::audit {

@@ -1,6 +1,5 @@
 #include "service/commands/collection_call.h"
 
-#include <algorithm>
 #include <limits>
 
 #include "common/split_mix.h"

@@ -1,7 +1,5 @@
 // Requests that heed their own time, in a store whose agreed time lags.
 
-#include "service/commands/own_time.h"
-
 #include <gtest/gtest.h>
 
 #include <string>

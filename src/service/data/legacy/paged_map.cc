@@ -1,7 +1,5 @@
 #include "service/data/legacy/paged_map.h"
 
-#include <algorithm>
-#include <cstring>
 #include <optional>
 
 #include "wire/limits.h"
