@@ -40,12 +40,9 @@ void change_integer(Keyspace& map, const Call& call, std::int64_t change, Value&
   if (store(map, call, std::to_string(value), reply)) set_integer(reply, value);
 }
 
-void run_incr(Keyspace& map, const Call& call, Value& reply) {
-  change_integer(map, call, 1, reply);
-}
-
-void run_decr(Keyspace& map, const Call& call, Value& reply) {
-  change_integer(map, call, -1, reply);
+template <std::int64_t kChange>
+void run_step(Keyspace& map, const Call& call, Value& reply) {
+  change_integer(map, call, kChange, reply);
 }
 
 void run_incrby(Keyspace& map, const Call& call, Value& reply) {
@@ -69,13 +66,13 @@ namespace row {
 
 // clang-format off
 constexpr auto kNumberCommands = std::to_array<CommandSpec>({
-  {"decr", 2, run_decr, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+  {"decr", 2, run_step<-1>, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
    one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
    {"1.0.0", "O(log N)", "Subtracts one from an integer value"}},
   {"decrby", 3, run_decrby, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
    one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
    {"1.0.0", "O(log N)", "Subtracts a number from an integer value"}},
-  {"incr", 2, run_incr, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+  {"incr", 2, run_step<1>, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
    one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
    {"1.0.0", "O(log N)", "Adds one to an integer value"}},
   {"incrby", 3, run_incrby, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},

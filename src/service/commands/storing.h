@@ -33,13 +33,6 @@ inline bool store(Keyspace& map, const Call& call, BytesView value, Value& reply
   return store(map, call, std::span(&pair, 1), reply);
 }
 
-// The same, but the key loses its deadline.
-inline bool replace(Keyspace& map, const Call& call, BytesView value, Value& reply) {
-  if (!store(map, call, value, reply)) return false;
-  map.set_deadline(key_of(call), std::nullopt);
-  return true;
-}
-
 inline void set_value(Value& reply, std::optional<Bytes> value) {
   value ? reply.set_bulk(std::move(*value)) : set_null(reply);
 }

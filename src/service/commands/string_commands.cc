@@ -131,7 +131,7 @@ void run_setnx(Keyspace& map, const Call& call, Value& reply) {
 void run_getset(Keyspace& map, const Call& call, Value& reply) {
   if (!check_string(map, call, reply)) return;
   set_value(reply, map.get(key_of(call)));
-  replace(map, call, call.command.args(2), reply);
+  if (store(map, call, call.command.args(2), reply)) map.set_deadline(key_of(call), std::nullopt);
 }
 
 void run_mset(Keyspace& map, const Call& call, Value& reply) {
