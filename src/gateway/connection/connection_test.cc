@@ -11,6 +11,7 @@
 #include "gateway/testing/idle_host.h"
 #include "service/store/kv_store.h"
 #include "service/testing/new_store.h"
+#include "service/testing/requests.h"
 
 namespace steward::gateway {
 namespace {
@@ -23,9 +24,7 @@ class ConnectionTest : public testing::Test {
   }
   Bytes output() { return std::exchange(connection_.output(), {}); }
   static int commands_in(const Connection::Request& request) {
-    kv::Request parsed;
-    EXPECT_TRUE(parsed.ParseFromString(request.payload));
-    return parsed.commands_size();
+    return kv::decoded_as<kv::Request>(request.payload).commands_size();
   }
   void answer(const Connection::Request& request) {
     connection_.complete(request.update ? store_.apply(request.payload)

@@ -14,6 +14,7 @@
 #include "gateway/testing/idle_host.h"
 #include "service/store/kv_store.h"
 #include "service/testing/new_store.h"
+#include "service/testing/requests.h"
 
 namespace steward::gateway {
 namespace {
@@ -23,11 +24,14 @@ class LaggingTime : public testing::Test {
   static constexpr UnixMs kDeadline = 2000;  // of the key "s", long ago
 
   LaggingTime() {
-    kv::Request request;
-    request.set_client_time_ms(kDeadline - 1000);
-    kv::Command& command = *request.add_commands();
-    for (const char* word : {"set", "s", "5", "px", "1000"}) command.add_args(word);
+    const auto request = kv::request_of_words({{"set", "s", "5", "px", "1000"}}, kDeadline - 1000);
     store_.apply(request.SerializeAsString());
+  }
+
+  void deliver(Connection& connection, const std::optional<Connection::Request>& request) {
+    ASSERT_TRUE(request);
+    connection.complete(request->update ? store_.apply(request->payload)
+                                        : store_.query(request->payload));
   }
 
   // Agreed time passes the deadline when the connection has paused for `lag`.
@@ -38,8 +42,7 @@ class LaggingTime : public testing::Test {
       if (!request) continue;
       paused_ += request->pause;
       if (paused_ >= lag) store_.advance_time(kDeadline + 1);
-      connection_.complete(request->update ? store_.apply(request->payload)
-                                           : store_.query(request->payload));
+      deliver(connection_, request);
     }
     return std::exchange(connection_.output(), {});
   }
@@ -95,11 +98,6 @@ class OvertakenTime : public LaggingTime {
     shared_.clock.read(shared_.clock.read(wall_clock()) + 2000);
     told_ = lines_of(exchange("TIME\n")).at(2);
     return "SET at " + told_ + "\n";
-  }
-  void deliver(Connection& connection, const std::optional<Connection::Request>& request) {
-    ASSERT_TRUE(request);
-    connection.complete(request->update ? store_.apply(request->payload)
-                                        : store_.query(request->payload));
   }
   static std::vector<Bytes> lines_of(const Bytes& replies) {
     std::istringstream in(replies);

@@ -89,9 +89,7 @@ TEST_F(GatewayUsers, OnlyALoginGivesTheNameOfAUserWithARule) {
   shared_.permissions.table = kv::RuleTable(rules);
   const auto author = [](Connection& connection, BytesView lines) {
     connection.receive(lines);
-    audit::Request request;
-    EXPECT_TRUE(request.ParseFromString(connection.advance().value().payload));
-    return request.user();
+    return kv::decoded_as<audit::Request>(connection.advance().value().payload).user();
   };
   EXPECT_EQ(author(one_, "AUTH ann any\nCLIENT SETNAME bob\nSET a 1\n"), "ann");
   EXPECT_EQ(author(other_, "CLIENT SETNAME ann\nSET a 1\n"), "");

@@ -48,10 +48,7 @@ TEST_F(Permissions, EveryCommandIsRefusedAtEachOfItsKeys) {
       std::string line(spec.name);
       for (int i = 1; i < words; ++i) line += i == key ? " secret" : " own:a";
       EXPECT_EQ(run("gateway", line), "NOPERM") << line;
-      Response read;
-      read.ParseFromString(
-          store_.query_from("gateway", request_of_lines({line}).SerializeAsString()));
-      EXPECT_EQ(in_brief(read.values(0)), "NOPERM") << line;
+      EXPECT_EQ(unordered(request_of_lines({line})), "NOPERM") << line;
     }
   }
   saved_.save(store_);
@@ -195,9 +192,7 @@ TEST_F(Permissions, OnlyAKeyThatMayLogUsersInIsToldOfThem) {
   const auto shown = [this] {
     Request request;
     request.set_rules_order("");
-    RuleSet rules;
-    rules.ParseFromString(send("gateway", request).rules());
-    return rules;
+    return decoded_as<RuleSet>(send("gateway", request).rules());
   };
   EXPECT_EQ(shown().users_size(), 1);
   EXPECT_EQ(shown().clients_size(), 0);

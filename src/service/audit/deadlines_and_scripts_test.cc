@@ -10,18 +10,12 @@ class LaterCommands : public AuditedServiceTest {
  protected:
   LaterCommands() {
     time_ = 1000;
-    set(kv::allowing_all_scripts());
-  }
-
-  void set(const kv::Request& order) {
-    service_->apply_from({kOperator, "order", true},
-                         Provenance().request(order.SerializeAsString(), true));
+    order_store(kv::allowing_all_scripts());
   }
 
   // An update of a gateway that heeds its own time.
   Response heeding(UnixMs time, std::initializer_list<std::vector<Bytes>> commands) {
-    kv::Request request;
-    request.ParseFromString(kv_request(commands, time));
+    kv::Request request = kv::request_of_words(commands, time);
     request.set_heeds_own_time(true);
     request.set_sender(77);
     return apply(bob_.key, Provenance().request(request.SerializeAsString(), true));
@@ -189,7 +183,7 @@ TEST_F(LaterCommands, AScriptThatCopiesAKeyHasNotWrittenIt) {
 TEST_F(LaterCommands, AScriptThatMeetsMaxmemoryIsUndoneAndLeavesNoUpdate) {
   kv::Request limit;
   limit.set_new_maxmemory(100);
-  set(limit);
+  order_store(limit);
   run(ann_, {"EVAL", "redis.call('incr', 'a') redis.pcall('set', 'b', ('x'):rep(200))", "0"});
   EXPECT_EQ(service_->size(), 0U);
   EXPECT_EQ(overview().updates(), 0U);

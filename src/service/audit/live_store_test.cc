@@ -29,9 +29,7 @@ class GuardedGraph : public AuditedServiceTest {
   Label label_after_message() {
     follower_.run(*service_);
     User receiver{Bytes(32, ++receivers_), {}};
-    Response source;
-    source.ParseFromString(follower_.last.source());
-    receiver.provenance.note(source);
+    receiver.provenance.note(kv::decoded_as<Response>(follower_.last.source()));
     run(receiver, {"SET", "unread", ""});
     return label(last_);
   }
@@ -58,13 +56,12 @@ TEST_F(GuardedGraph, AScriptIsExecutedAgainUnderItsRuleAndPublishesOnce) {
   const auto channel = follower_.subscribe(kv::Topic::CHANNEL, "a");
   const auto keys = follower_.subscribe(kv::Topic::PREFIX, "secret");
   follower_.run(*service_);
-  kv::Request request;
-  request.ParseFromString(
-      kv_request({{"EVAL",
-                   "for _, key in ipairs(redis.call('keys', '*')) do redis.call('del', key) end "
-                   "redis.call('set', 'own:n', redis.call('publish', 'a', 'x'))",
-                   "0"}},
-                 time_));
+  kv::Request request = kv::request_of_words(
+      {{"EVAL",
+        "for _, key in ipairs(redis.call('keys', '*')) do redis.call('del', key) end "
+        "redis.call('set', 'own:n', redis.call('publish', 'a', 'x'))",
+        "0"}},
+      time_);
   request.set_login(kv::key_only_login());  // Only a sender that knows of rules gets filtered keys.
   apply(eve_.key, Provenance().request(request.SerializeAsString(), true));
   regenerate_without_junk();
@@ -79,9 +76,8 @@ TEST_F(GuardedGraph, AScriptIsExecutedAgainUnderItsRuleAndPublishesOnce) {
 }
 
 TEST_F(GuardedGraph, AGatewaysFillerDoesNotUndoItsTransactionInTheHistory) {
-  kv::Request request;
-  request.ParseFromString(
-      kv_request({{"exists", ""}, {"EVAL", "redis.call('set','own:a',1)", "0"}}));
+  kv::Request request =
+      kv::request_of_words({{"exists", ""}, {"EVAL", "redis.call('set','own:a',1)", "0"}});
   request.set_atomic(true);
   request.set_wants_memory(true);
   apply(eve_.key, Provenance().request(request.SerializeAsString(), true));

@@ -10,8 +10,7 @@ class RefusedWrites : public AuditedServiceTest {
   void limit(std::uint64_t bytes) {
     kv::Request inner;
     inner.set_new_maxmemory(bytes);
-    service_->apply_from({kOperator, "order", true},
-                         Provenance().request(inner.SerializeAsString(), true));
+    order_store(inner);
     EXPECT_TRUE(service_->take_order().has_value());
   }
 

@@ -11,6 +11,7 @@
 #include "service/request/reply.h"
 #include "service/store/kv_store.h"
 #include "service/testing/new_store.h"
+#include "service/testing/requests.h"
 
 namespace steward::kv {
 namespace {
@@ -20,18 +21,11 @@ class TimedStore : public testing::Test {
   using Words = std::vector<Bytes>;
 
   Request request_with(const std::vector<Words>& commands) const {
-    Request request;
-    request.set_client_time_ms(client_time_);
-    for (const Words& words : commands) {
-      request.add_commands()->mutable_args()->Add(words.begin(), words.end());
-    }
-    return request;
+    return request_of_words(commands, client_time_);
   }
   Response send(const Request& request, bool is_operator = false) {
-    Response response;
-    EXPECT_TRUE(response.ParseFromString(
-        store_.apply_from({"client", {}, is_operator}, request.SerializeAsString())));
-    return response;
+    return decoded_as<Response>(
+        store_.apply_from({"client", {}, is_operator}, request.SerializeAsString()));
   }
   Bytes say(const Words& words) {
     const Value reply = send(request_with({words})).values(0);

@@ -8,6 +8,7 @@
 #include "service/commands/command_table.h"
 #include "service/request/reply.h"
 #include "service/testing/new_store.h"
+#include "service/testing/requests.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -16,12 +17,8 @@ namespace {
 using Words = std::vector<std::string>;
 
 Bytes request_of(const std::vector<Words>& commands, bool atomic = false) {
-  Request request;
+  Request request = request_of_words(commands);
   request.set_atomic(atomic);
-  for (const Words& words : commands) {
-    Command& command = *request.add_commands();
-    for (const std::string& word : words) command.add_args(word);
-  }
   return request.SerializeAsString();
 }
 
@@ -56,8 +53,7 @@ std::string text_of(const Value& value) {
 }
 
 std::vector<std::string> texts_of(const Bytes& result) {
-  Response response;
-  EXPECT_TRUE(response.ParseFromString(result));
+  const auto response = decoded_as<Response>(result);
   std::vector<std::string> texts;
   for (const Value& value : response.values()) texts.push_back(text_of(value));
   return texts;

@@ -7,6 +7,7 @@
 
 #include "service/store/kv_store.h"
 #include "service/testing/new_store.h"
+#include "service/testing/requests.h"
 
 namespace steward::kv {
 namespace {
@@ -27,22 +28,13 @@ class OwnTime : public testing::Test {
   }
 
   Request request_of(const std::vector<Words>& commands, bool atomic = false) const {
-    Request request;
-    request.set_client_time_ms(clock_);
+    Request request = request_of_words(commands, clock_);
     request.set_heeds_own_time(true);
     request.set_atomic(atomic);
-    for (const Words& words : commands) {
-      request.add_commands()->mutable_args()->Add(words.begin(), words.end());
-    }
     return request;
   }
-  static Response parsed(const Bytes& result) {
-    Response response;
-    EXPECT_TRUE(response.ParseFromString(result));
-    return response;
-  }
   Response send(const Request& request, BytesView client = "client") {
-    return parsed(store_.apply_from({client, {}}, request.SerializeAsString()));
+    return decoded_as<Response>(store_.apply_from({client, {}}, request.SerializeAsString()));
   }
   Value say(const Words& words) { return send(request_of({words})).values(0); }
   SavedState state() {
@@ -203,7 +195,8 @@ TEST_F(OwnTime, AReadOnlyClientIsRefusedAtOnceAndChangesNoState) {
   const SavedState before = state();
   Request request = request_of({{"get", "s"}, {"incr", "s"}, {"time"}}, true);
   request.set_sender(1);
-  const Response response = parsed(store_.apply_read_only({}, request.SerializeAsString()));
+  const auto response =
+      decoded_as<Response>(store_.apply_read_only({}, request.SerializeAsString()));
   ASSERT_EQ(response.values_size(), 3);
   EXPECT_TRUE(response.values(0).has_null());
   EXPECT_TRUE(response.values(1).error().starts_with("NOPERM"));

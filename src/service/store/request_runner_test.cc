@@ -5,6 +5,7 @@
 #include "service/request/reply.h"
 #include "service/store/kv_store.h"
 #include "service/testing/new_store.h"
+#include "service/testing/requests.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -15,16 +16,10 @@ class RequestLimits : public testing::Test {
   using Commands = std::vector<std::vector<Bytes>>;
 
   Response apply(const Commands& commands, std::uint32_t reserved = 0, bool atomic = false) {
-    Request request;
+    Request request = request_of_words(commands);
     request.set_atomic(atomic);
     request.set_reserved_bytes(reserved);
-    for (const auto& words : commands) {
-      request.add_commands()->mutable_args()->Add(words.begin(), words.end());
-    }
-    Response response;
-    EXPECT_TRUE(
-        response.ParseFromString(store_.apply_from({client_, {}}, request.SerializeAsString())));
-    return response;
+    return decoded_as<Response>(store_.apply_from({client_, {}}, request.SerializeAsString()));
   }
 
   Bytes get(const Bytes& key) { return apply({{"get", key}}).values(0).bulk(); }

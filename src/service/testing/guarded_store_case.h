@@ -10,6 +10,7 @@
 
 #include "service/exchange/follower.h"
 #include "service/testing/new_store.h"
+#include "service/testing/requests.h"
 
 namespace steward::kv {
 
@@ -107,10 +108,8 @@ class GuardedStoreTest : public testing::Test {
   GuardedStoreTest() { send("operator", allowing_all_scripts()); }
 
   Response send(const Bytes& client, const Request& request) {
-    Response response;
     const Author author{client, {}, client == "operator"};
-    EXPECT_TRUE(response.ParseFromString(store_.apply_from(author, request.SerializeAsString())));
-    return response;
+    return decoded_as<Response>(store_.apply_from(author, request.SerializeAsString()));
   }
   std::string run(const Bytes& client, const std::string& line) {
     return in_brief(send(client, request_of_lines({line})).values(0));

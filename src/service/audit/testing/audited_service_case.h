@@ -11,19 +11,14 @@
 #include "service/exchange/provenance.h"
 #include "service/store/kv_store.h"
 #include "service/testing/as_a_server.h"
+#include "service/testing/requests.h"
 
 namespace steward::audit {
 
 inline const Bytes kOperator(32, 'o');
 
 inline Bytes kv_request(std::initializer_list<std::vector<Bytes>> commands, UnixMs time = 0) {
-  kv::Request request;
-  request.set_client_time_ms(time);
-  for (const auto& command : commands) {
-    kv::Command& out = *request.add_commands();
-    for (const Bytes& argument : command) out.add_args(argument);
-  }
-  return request.SerializeAsString();
+  return kv::request_of_words(commands, time).SerializeAsString();
 }
 
 inline std::unique_ptr<AuditedService> make_service(std::uint64_t history = 1000,
@@ -45,10 +40,8 @@ class AuditedServiceTest : public testing::Test {
   };
 
   Response apply(const Bytes& client, const Bytes& payload) {
-    Response response;
     const Bytes update = client + std::to_string(++updates_) + payload;
-    EXPECT_TRUE(response.ParseFromString(service_->apply_from({client, update}, payload)));
-    return response;
+    return kv::decoded_as<Response>(service_->apply_from({client, update}, payload));
   }
 
   // As an ordered update; the first value as text.
@@ -68,8 +61,7 @@ class AuditedServiceTest : public testing::Test {
 
   static Bytes value(const steward::Result<Bytes>& result) {
     if (!result) return result.error().message;
-    kv::Response response;
-    EXPECT_TRUE(response.ParseFromString(*result));
+    const auto response = kv::decoded_as<kv::Response>(*result);
     const kv::Value& first = response.values(0);
     if (first.has_integer()) return std::to_string(first.integer());
     return first.has_null() ? "nil" : first.has_simple() ? first.simple() : first.bulk();
@@ -79,6 +71,11 @@ class AuditedServiceTest : public testing::Test {
     Request request;
     *request.mutable_order() = order;
     return apply(client, request.SerializeAsString());
+  }
+
+  void order_store(const kv::Request& order) {
+    service_->apply_from({kOperator, "order", true},
+                         Provenance().request(order.SerializeAsString(), true));
   }
 
   Response mark(MarkKind kind, Node update) {
@@ -112,10 +109,7 @@ class AuditedServiceTest : public testing::Test {
   Response ask(const Question& question) {
     Request request;
     *request.mutable_question() = question;
-    Response response;
-    const Bytes payload = request.SerializeAsString();
-    EXPECT_TRUE(response.ParseFromString(service_->query_from(kOperator, payload)));
-    return response;
+    return kv::decoded_as<Response>(service_->query_from(kOperator, request.SerializeAsString()));
   }
 
   Overview overview() {
