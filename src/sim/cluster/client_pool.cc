@@ -31,6 +31,7 @@ ClientPool::ClientPool(const Environment& environment, Network& network, const C
       options.has_redis_writers || options.has_collection_users || options.has_message_users;
   Workload workload = options.workload;
   if (has_gateways) workload.other_requests += GatewayPool::kRequestsOfSite;
+  workload.other_requests += options.lease_users * LeaseUsers::kScriptsAtOnce;
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
     clients_.push_back(std::make_unique<SiteClients>(
         site, env_, workload,

@@ -8,7 +8,6 @@
 #include "common/probe.h"
 #include "service/commands/command_table.h"
 #include "service/store/request_runner.h"
-#include "wire/pack.h"
 
 namespace steward::sim {
 namespace {
@@ -38,6 +37,10 @@ void LeaseUsers::add(SiteClients& clients) {
 }
 
 void LeaseUsers::pause(User& user) {
+  if (user.further_calls > 0) {
+    --user.further_calls;
+    return;
+  }
   env_.events.after(random_.between(50ms, 600ms), [this, &user] { take(user); });
 }
 
@@ -73,28 +76,24 @@ void LeaseUsers::take(User& user) {
 
 // The greedy script would free a lease that somebody holds, if it were not undone.
 void LeaseUsers::run_large_script(User& user) {
-  if (!has_burst_ && user.reserves) return follow_greedy_script(user);
+  if (!has_burst_ && user.reserves) return run_scripts_at_once(user);
   const char* script = std::exchange(has_burst_, false) ? kBurstScript : kGreedyScript;
   submit(user, request_of({{"EVAL", script, "1", user.lease, user.token}}));
 }
 
-// The library packs the scripts of two threads. The first leaves the second no budget in its batch.
-void LeaseUsers::follow_greedy_script(User& user) {
+// Each script spends the budget of its batch, so another one in that batch has to be sent again.
+void LeaseUsers::run_scripts_at_once(User& user) {
   const auto answered = [this, &user](const kv::Response& response, Duration /*sent*/) {
     if (response.values(0).error() == kv::kTooMuchWork) {
-      env_.checker.violation("scripts: a short one failed because of the work of another");
+      env_.checker.violation("scripts: one was refused because of the work of another");
     }
     pause(user);
   };
-  const auto greedy =
-      prepare(user, request_of({{"EVAL", kGreedyScript, "1", user.lease, user.token}}), {});
-  const auto modest = prepare(user, request_of({{"EVAL", "return 1", "0", user.token}}), answered);
-  const auto done = [this, modest](const Result<Bytes>& result) {
-    const auto parts = result ? wire::parts_of(*result) : std::vector<BytesView>();
-    parts.size() == 2 ? receive(modest, Bytes(parts[1])) : pause(modest->user);
-  };
-  user.clients.submit(wire::pack_of({greedy->attempt.payload, modest->attempt.payload}), done,
-                      /*packed=*/true);
+  user.further_calls = kScriptsAtOnce - 1;
+  for (std::uint32_t i = 0; i < kScriptsAtOnce; ++i) {
+    const Bytes name = user.token + "." + std::to_string(i);
+    submit(user, request_of({{"EVAL", kGreedyScript, "1", user.lease, name}}), answered);
+  }
 }
 
 // As soon as its clock has reached the deadline, the user reads, extends or releases its lease.

@@ -19,6 +19,9 @@ namespace steward::sim {
 
 class LeaseUsers {
  public:
+  // Workload::other_requests must leave room for them.
+  static constexpr std::uint32_t kScriptsAtOnce = 3;
+
   // With `has_burst`, more keys once expire together than one batch removes.
   LeaseUsers(const Environment& environment, Random random, bool has_burst)
       : env_(environment), random_(random), has_burst_(has_burst) {}
@@ -39,10 +42,11 @@ class LeaseUsers {
     Duration time_to_live{0};
     audit::Provenance provenance = {};
     kv::SenderClock clock{number << 32};
-    UnixMs clock_error = 0;       // Its clock is ahead by so much more than the skew.
-    UnixMs deadline = 0;          // of its lease
-    bool heeds_own_time = false;  // The cluster had the feature when the user began this turn.
-    bool reserves = true;         // In some turns it does not, like the library of release 0.4.
+    UnixMs clock_error = 0;           // Its clock is ahead by so much more than the skew.
+    UnixMs deadline = 0;              // of its lease
+    bool heeds_own_time = false;      // The cluster had the feature when the user began this turn.
+    bool reserves = true;             // In some turns it does not, like the library of release 0.4.
+    std::uint32_t further_calls = 0;  // They have to end before its next turn.
   };
   struct Hold {
     Bytes token;
@@ -67,7 +71,7 @@ class LeaseUsers {
   void extend(User& user);
   void release_by_transaction(User& user);
   void run_large_script(User& user);
-  void follow_greedy_script(User& user);
+  void run_scripts_at_once(User& user);
   void return_too_late(User& user);
   void overtake_own_request(User& user);
   void begin_hold(const User& user, Duration sent);
