@@ -248,7 +248,7 @@ inline bool knows_roles(bool draws_changes) { return !draws_changes; }
 
 // A follower of the message log may stall for 25 s, and an abandoned one lapses after about 20 s.
 // Servers report their clocks until then, so such a run has longer to come to rest. That is slow to
-// simulate in a large cluster, whose watches therefore wake up and leave when the load ends.
+// simulate in a large cluster, whose followers therefore wake up and leave when the load ends.
 // Followers and rules begin only after a restore, because their writers would end it.
 inline constexpr Duration kTimeForFollowersToRest = 50s;
 inline bool waits_for_lapses(const ClusterConfig& config) {

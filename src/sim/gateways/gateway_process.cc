@@ -28,6 +28,7 @@ GatewayProcess::GatewayProcess(const Environment& environment, SiteClients& clie
 void GatewayProcess::tick() {
   env_.events.after(random_.between(50ms, 500ms), [this] { tick(); });
   std::erase_if(sockets_, [](const auto& socket) { return !socket->has_user(); });
+  if (!clients_.are_asking() && !exemptions::waits_for_lapses(env_.config)) host_.freeze_for(0s);
   if (!is_running()) {
     if (clients_.are_asking()) start();
   } else if (clients_.is_deceived()) {

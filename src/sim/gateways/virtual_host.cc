@@ -15,7 +15,8 @@ void VirtualHost::post(Task task) {
 
 // Each task is an event, so that a gateway which spins exhausts the budget of its run.
 void VirtualHost::run_ready() {
-  events_.at(std::max(events_.now(), thaws_at_), [this] {
+  events_.after(std::clamp<Duration>(thaws_at_ - events_.now(), 0s, 200ms), [this] {
+    if (events_.now() < thaws_at_) return run_ready();
     ready_.front()();
     ready_.pop_front();
     if (!ready_.empty()) run_ready();

@@ -27,7 +27,7 @@ class VirtualHost final : public gateway::Host {
                  std::function<void(const Bytes&)> done) override;
 
   void post_after(Duration delay, Task task);
-  // No task runs meanwhile, as after SIGSTOP.
+  // No task runs meanwhile, as after SIGSTOP. A later call replaces the time.
   void freeze_for(Duration time) { thaws_at_ = events_.now() + time; }
   bool is_idle() const { return ready_.empty() && events_.now() >= thaws_at_; }
 
