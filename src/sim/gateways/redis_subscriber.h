@@ -36,6 +36,7 @@ class RedisSubscriber final : public RedisUser {
   void on_reply(const CommandWords& command, const kv::Value& reply) override;
   bool takes_as_message(const kv::Value& value) override;
   bool may_be_disconnected() const override;
+  std::string kind_of_violation() const override { return "messages"; }
 
   void act();
   void on_login(const kv::Value& reply);

@@ -105,7 +105,7 @@ void RedisUser::disconnect() {
 }
 
 void RedisUser::complain(const std::string& what) const {
-  process_.env().checker.violation("gateway: " + name_ + " " + what);
+  process_.env().checker.violation(kind_of_violation() + ": " + name_ + " " + what);
 }
 
 }  // namespace steward::sim

@@ -41,6 +41,7 @@ class RedisUser {
   // The gateway has written this whole reply to the present connection or to an earlier one.
   virtual void on_written(const kv::Value& /*reply*/) {}
   virtual bool may_be_disconnected() const { return is_half_closed_ && unanswered_.empty(); }
+  virtual std::string kind_of_violation() const { return "gateway"; }
 
   void send(const std::vector<CommandWords>& pipeline);
   void half_close();
