@@ -135,7 +135,7 @@ struct AcceptedPart {
   Bytes result;
 };
 
-// A service whose updates the Accountability Graph can follow, and leave out (service/audit/).
+// This class remains for compatibility. The Accountability Graph follows only the built-in store.
 class TraceableService : public StateMachine {
  public:
   // At least what apply() or query() of this payload touch.

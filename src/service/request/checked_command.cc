@@ -32,10 +32,10 @@ CheckedCommand CheckedCommand::check(const CommandSpec* spec, const Command& com
   if (!spec->accepts(command.args_size())) return {command, spec, Problem::kArity};
   CheckedCommand checked(*spec, command, rules);
   for (const Bytes& argument : command.args()) {
-    if (argument.size() > limits::kMaxValueBytes) checked.problem_ = Problem::kValueTooLarge;
+    if (argument.size() > limits::kMaxValueBytes) checked.problem_ = Problem::kLongValue;
   }
   checked.for_each_key([&checked](const Bytes& key, const Use& /*use*/) {
-    if (key.size() > limits::kMaxKeyBytes) checked.problem_ = Problem::kKeyTooLarge;
+    if (key.size() > limits::kMaxKeyBytes) checked.problem_ = Problem::kLongKey;
   });
   return checked;
 }
@@ -57,7 +57,7 @@ std::string CheckedCommand::error() const {
   STEWARD_CHECK(!is_valid());
   if (problem_ == Problem::kUnknown) return "ERR " + unknown_command_error(*command_);
   if (problem_ == Problem::kArity) return "ERR " + arity_error(*spec_);
-  return std::string(problem_ == Problem::kKeyTooLarge ? kKeyTooLarge : kValueTooLarge);
+  return std::string(problem_ == Problem::kLongKey ? kKeyTooLarge : kValueTooLarge);
 }
 
 std::size_t CheckedCommand::count_keys() const {

@@ -22,7 +22,7 @@ std::string arity_error(const CommandSpec& spec);
 // It points to the command, which has to stay as and where it is.
 class CheckedCommand {
  public:
-  enum class Problem : std::uint8_t { kNone, kUnknown, kArity, kKeyTooLarge, kValueTooLarge };
+  enum class Problem : std::uint8_t { kNone, kUnknown, kArity, kLongKey, kLongValue };
 
   // `spec` is null if no row has the command's name.
   static CheckedCommand check(const CommandSpec* spec, const Command& command, Rules rules);

@@ -43,8 +43,8 @@ TEST(CheckedCommand, AnInvalidCommandKeepsItsPlaceAndNamesItsProblem) {
   std::vector<Problem> found;
   for (const CheckedCommand& one : check(request, Rules::oldest()).commands)
     found.push_back(one.problem());
-  EXPECT_EQ(found, (std::vector{Problem::kUnknown, Problem::kArity, Problem::kKeyTooLarge,
-                                Problem::kValueTooLarge, Problem::kNone}));
+  EXPECT_EQ(found, (std::vector{Problem::kUnknown, Problem::kArity, Problem::kLongKey,
+                                Problem::kLongValue, Problem::kNone}));
 }
 
 TEST(CheckedCommand, TheUseOfAKeyFollowsFromItsPositionAndFromOptions) {
