@@ -258,10 +258,9 @@ inline bool waits_for_lapses(const ClusterConfig& config) {
 }
 
 // Known gap "A blocking pop can lose its element": the servers may evict a result before the
-// gateway learns it, and a gateway that stops may run out of patience. Each pop takes one element.
-inline std::size_t elements_lost_without_crash(std::size_t evicted_results, std::size_t abandoned) {
-  return evicted_results + abandoned;
-}
+// gateway learns it, and a gateway that stops may run out of patience. Either leaves the outcome of
+// a pop or a return unknown, which excuses only the element of that request.
+inline bool may_lose_its_element(bool is_outcome_unknown) { return is_outcome_unknown; }
 
 // A site that has lost its chain depends on an offer, for which the real limits of admission always
 // have room. With that room, a drawn limit on the total hardly binds.

@@ -92,7 +92,7 @@ void CollectionCheck::follow_job(const kv::Request& request, const kv::Value& re
   const CommandWords& command = steps_.front().command;
   if (request.returns_elements() && !reply.has_error()) jobs_.returned(command.back());
   if (command[0].starts_with('B') && reply.has_array()) {
-    jobs_.popped(flatten(reply).at(1), request.sender());
+    jobs_.popped(flatten(reply).at(1), request);
   }
 }
 

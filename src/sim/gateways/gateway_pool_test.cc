@@ -63,21 +63,60 @@ TEST(Gateways, OnlyAWriteTellsAClosedSocketFromAHalfClosedOne) {
   }
 }
 
-TEST(Gateways, TheLedgerNoticesDuplicatesAndLossesWithoutACrash) {
-  std::vector<std::string> found;
-  JobLedger ledger([&found](const std::string& what) { found.push_back(what); });
-  ledger.popped("a", 1);
-  ledger.gateway_ended(1, std::nullopt);
-  ledger.popped("b", 2);
-  ledger.returned("b");
-  ledger.popped("b", 2);
-  ledger.written("b");
-  ledger.gateway_ended(2, 0);
-  EXPECT_TRUE(found.empty());
-  ledger.returned("b");
-  ledger.popped("c", 2);
-  EXPECT_EQ(found, (std::vector<std::string>{"jobs: a return duplicates b",
-                                             "jobs: a gateway has lost c without a crash"}));
+class JobLedgerTest : public testing::Test {
+ protected:
+  static kv::Request pop(std::uint64_t gateway, std::uint64_t time) {
+    kv::Request request;
+    request.add_commands()->add_args("BLPOP");
+    request.set_sender(gateway);
+    request.set_client_time_ms(time);
+    return request;
+  }
+
+  static kv::Request return_of(const Bytes& job) {
+    kv::Request request;
+    request.add_commands()->add_args(job);
+    request.set_returns_elements(true);
+    return request;
+  }
+
+  std::vector<std::string> found_;
+  JobLedger ledger_{[this](const std::string& what) { found_.push_back(what); }};
+};
+
+TEST_F(JobLedgerTest, NoticesDuplicatesAndLossesWithoutACrash) {
+  ledger_.popped("a", pop(1, 1));
+  ledger_.popped("b", pop(2, 1));
+  ledger_.returned("b");
+  ledger_.popped("b", pop(2, 2));
+  ledger_.written("b");
+  ledger_.gateway_stopped(2);
+  EXPECT_TRUE(found_.empty());
+  ledger_.returned("b");
+  ledger_.popped("c", pop(2, 3));
+  EXPECT_EQ(found_, (std::vector<std::string>{"jobs: a return duplicates b",
+                                              "jobs: a gateway has lost c without a crash"}));
+}
+
+TEST_F(JobLedgerTest, APopExcusesOnlyItsOwnJob) {
+  ledger_.excuse_for(pop(1, 1))();
+  ledger_.excuse_for(pop(1, 2))();
+  ledger_.popped("a", pop(1, 2));
+  ledger_.popped("b", pop(1, 3));
+  ledger_.check_losses(1);
+  EXPECT_EQ(found_, std::vector<std::string>{"jobs: a gateway has lost b without a crash"});
+}
+
+TEST_F(JobLedgerTest, AReturnThatWasExecutedExcusesNothing) {
+  ledger_.popped("a", pop(1, 1));
+  ledger_.excuse_for(return_of("a"))();
+  ledger_.popped("b", pop(1, 2));
+  const JobLedger::Excuse excuse = ledger_.excuse_for(return_of("b"));
+  ledger_.returned("b");
+  ledger_.popped("b", pop(1, 3));
+  excuse();
+  ledger_.check_losses(1);
+  EXPECT_EQ(found_, std::vector<std::string>{"jobs: a gateway has lost b without a crash"});
 }
 
 }  // namespace

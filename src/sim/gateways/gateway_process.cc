@@ -1,5 +1,6 @@
 #include "sim/gateways/gateway_process.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/check.h"
@@ -25,17 +26,26 @@ GatewayProcess::GatewayProcess(const Environment& environment, SiteClients& clie
   env_.events.after(0ms, [this] { tick(); });
 }
 
+void GatewayProcess::report_to(JobLedger& jobs) {
+  jobs_ = &jobs;
+  backend_.report_to(jobs);
+}
+
 void GatewayProcess::tick() {
   env_.events.after(random_.between(50ms, 500ms), [this] { tick(); });
-  std::erase_if(sockets_, [](const auto& socket) { return !socket->has_user(); });
+  std::erase_if(sockets_, [](const auto& socket) {
+    return !socket->has_user() && socket->is_closed_by_gateway();
+  });
   if (!clients_.are_asking() && !exemptions::waits_for_lapses(env_.config)) host_.freeze_for(0s);
   if (!is_running()) {
     if (clients_.are_asking()) start();
   } else if (clients_.is_deceived()) {
-    end(std::nullopt);
+    end("crashes");
   } else if (is_listening() && host_.is_idle()) {
+    if (jobs_ != nullptr && !may_hold_jobs()) jobs_->check_losses(common_->shared.clock.sender());
     if (clients_.are_asking()) return draw_fault();
-    if (sockets_.empty() && common_->pops->is_idle()) stop(kPatienceOfStop);
+    const bool is_needed = owes_write_ || std::ranges::any_of(sockets_, &Socket::has_user);
+    if (!is_needed && common_->pops->is_idle()) stop(kPatienceOfStop);
   }
 }
 
@@ -57,7 +67,7 @@ void GatewayProcess::draw_fault() {
   const std::uint64_t choice = random_.below(128);
   if (choice == 0) {
     probe<"gateway crashes">();
-    end(std::nullopt);
+    end("crashes");
   } else if (choice < 3) {
     probe<"gateway stops under load">();
     stop(choice == 1 ? kPatienceOfStop : random_.between(0s, 1s));
@@ -67,21 +77,33 @@ void GatewayProcess::draw_fault() {
   }
 }
 
-// A gateway that runs out of patience says in its log what it may have lost.
 void GatewayProcess::stop(Duration patience) {
   tell("begins to stop");
   const auto common = common_;  // It may end within the call.
   common->stop(patience, [this, deadline = env_.events.now() + patience] {
-    const std::size_t held = common_->pops->size() + common_->pops->returns().held();
-    end(exemptions::elements_lost_without_crash(backend_.evicted_results(),
-                                                env_.events.now() >= deadline ? held : 0));
+    if (jobs_ != nullptr) {
+      if (env_.events.now() >= deadline) abandon_jobs();
+      jobs_->gateway_stopped(common_->shared.clock.sender());
+    }
+    end("has stopped");
   });
 }
 
-void GatewayProcess::end(std::optional<std::size_t> most_lost) {
-  tell(most_lost ? "has stopped" : "crashes");
-  if (on_end_) on_end_(common_->shared.clock.sender(), most_lost);
+// The gateway hands over its queued and refused returns as the others end, which names their jobs.
+void GatewayProcess::abandon_jobs() {
+  backend_.abandon_requests();
+  do {
+    common_->pops->returns().retry();
+  } while (backend_.abandon_requests());
+}
+
+void GatewayProcess::end(const std::string& how) {
+  tell(how);
   common_.reset();
+}
+
+bool GatewayProcess::may_hold_jobs() const {
+  return !common_->pops->is_idle() || std::ranges::any_of(sockets_, &Socket::may_delay_reply);
 }
 
 void GatewayProcess::tell(const std::string& what) const {
@@ -106,6 +128,8 @@ const gateway::Session* GatewayProcess::session_of(const std::string& address) c
   }
   return nullptr;
 }
+
+Sequence GatewayProcess::newest_seen() const { return is_running() ? common_->seen : 0; }
 
 std::uint64_t GatewayProcess::log_position() const { return common_->shared.fan_out->position(); }
 

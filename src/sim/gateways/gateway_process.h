@@ -2,11 +2,8 @@
 // gracefully and restarts. After the load it stops once its users have left. It does not move.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,17 +19,16 @@ namespace steward::sim {
 
 class GatewayProcess {
  public:
-  // `sender` is the number in that incarnation's requests. After a crash it may have lost any
-  // elements, and otherwise at most `most_lost`.
-  using OnEnd = std::function<void(std::uint64_t sender, std::optional<std::size_t> most_lost)>;
-
   // Both references outlive it.
   GatewayProcess(const Environment& environment, SiteClients& clients, Random random);
 
   const Environment& env() const { return env_; }
   SiteClients& clients() const { return clients_; }
   SiteBackend& backend() { return backend_; }
-  void on_end(OnEnd listener) { on_end_ = std::move(listener); }
+  void report_to(JobLedger& jobs);
+  // A gateway that owes a write does not stop after the load, so the run cannot come to rest.
+  void set_owes_write(bool owes) { owes_write_ = owes; }
+  bool owes_write() const { return owes_write_ && is_listening(); }
 
   bool is_running() const { return common_ != nullptr; }
   bool is_listening() const;
@@ -42,6 +38,7 @@ class GatewayProcess {
 
   // Checks use these to know when a user must have been told something.
   const gateway::Session* session_of(const std::string& address) const;  // It may be null.
+  Sequence newest_seen() const;                                          // It reads no older state.
   std::uint64_t log_position() const;
   std::uint64_t rules_version() const;
   bool has_passed_on(std::uint64_t log_end) const;
@@ -52,7 +49,9 @@ class GatewayProcess {
   void start();
   void draw_fault();
   void stop(Duration patience);
-  void end(std::optional<std::size_t> most_lost);
+  void abandon_jobs();
+  void end(const std::string& how);
+  bool may_hold_jobs() const;
   void tell(const std::string& what) const;
 
   const Environment& env_;
@@ -60,7 +59,8 @@ class GatewayProcess {
   Random random_;
   VirtualHost host_;
   SiteBackend backend_;
-  OnEnd on_end_;
+  JobLedger* jobs_ = nullptr;  // It is null in a run without workers.
+  bool owes_write_ = false;
   std::uint64_t incarnation_ = 0;
   Duration delay_{0};  // All its sockets have the same, so that requests arrive together.
   std::vector<std::shared_ptr<Socket>> sockets_;

@@ -83,7 +83,7 @@ void QueueWorker::on_reply(const CommandWords& command, const kv::Value& reply) 
 }
 
 // Only a pop that has taken an element replies with its key.
-void QueueWorker::on_written(const kv::Value& reply) {
+void QueueWorker::on_written(const kv::Value& reply, bool /*is_present*/) {
   const FlatReply words = flatten(reply);
   if (words.size() > 1 && words[0].starts_with('#')) site_.check.jobs().written(words[1]);
 }

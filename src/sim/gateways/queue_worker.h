@@ -24,7 +24,7 @@ class QueueWorker final : public RedisUser {
   void on_connected() override { pop(); }
   void on_beat() override;
   void on_reply(const CommandWords& command, const kv::Value& reply) override;
-  void on_written(const kv::Value& reply) override;
+  void on_written(const kv::Value& reply, bool is_present) override;
   bool may_be_disconnected() const override { return is_half_closed(); }
 
   void pop();

@@ -35,7 +35,6 @@ void RedisSubscriber::on_connected() {
   subscriptions_.clear();
   copied_version_ = process().rules_version();
   safe_position_ = std::min(safe_position_, process().log_position());
-  has_change_failed_ = false;
   const kv::Login wanted = draw_login(random());
   login_ = wanted.key_only() ? std::optional(kv::Login()) : std::nullopt;
   if (!login_) send({{"AUTH", wanted.user(), wanted.credential()}});
@@ -66,6 +65,7 @@ void RedisSubscriber::act() {
     SubscriberCheck& check = found->second.check;
     if (!check.is_subscribed() || check.is_draining()) return;
     check.begins_to_drain();
+    found->second.has_change_failed = false;
     send({{prefix + "UNSUBSCRIBE", topic.name()}});
   } else if (subscriptions_.size() < kMostTopicsOfUser) {
     subscriptions_.emplace(topic.name(), Subscription{{site_.order, site_.name, topic}});
@@ -82,7 +82,7 @@ SiteClients::Done RedisSubscriber::observe(const Bytes& payload) {
     wanted_since_.try_emplace(change.topic().SerializeAsString(), site_.order.version());
   }
   return [this, sent = *registration, position = process().log_position()](const auto& result) {
-    if (!result && !unanswered().empty()) has_change_failed_ = true;
+    for (auto& [topic, one] : subscriptions_) one.has_change_failed |= !result;
     const auto moment = moment_of_registration(site_.order, sent, result);
     if (!moment) return;
     on_registered(sent, *moment);
@@ -96,11 +96,20 @@ SiteClients::Done RedisSubscriber::observe(const Bytes& payload) {
 void RedisSubscriber::on_registered(const kv::Registration& registration,
                                     NaiveStore::Moment moment) {
   for (const kv::Subscription& change : registration.changes()) {
+    if (!change.has_topic() || change.subscribers() == 0) continue;  // It adds nobody.
     const auto found = subscriptions_.find(change.topic().name());
-    if (found == subscriptions_.end() || found->second.check.is_subscribed()) continue;
+    if (found == subscriptions_.end() || found->second.is_confirmation_written) continue;
     found->second.check.may_begin_at(moment);
     found->second.registered = moment;
   }
+}
+
+void RedisSubscriber::on_written(const kv::Value& reply, bool is_present) {
+  const FlatReply words = flatten(reply);
+  if (!is_present || words.size() != 3) return;
+  if (words[0] != "subscribe" && words[0] != "psubscribe") return;
+  const auto found = subscriptions_.find(words[1]);
+  if (found != subscriptions_.end()) found->second.is_confirmation_written = true;
 }
 
 // The login has a credential only if the user needed a password at that moment.
@@ -114,7 +123,7 @@ void RedisSubscriber::on_reply(const CommandWords& command, const kv::Value& rep
   if (command[0] == "AUTH") return on_login(reply);
   Subscription& one = subscriptions_.at(command[1]);
   if (reply.has_error()) {
-    if (!is_justified(reply.error(), one.check)) complain("is refused wrongly: " + reply.error());
+    if (!is_justified(reply.error(), one)) complain("is refused wrongly: " + reply.error());
     if (one.check.is_subscribed()) return disconnect();
     subscriptions_.erase(command[1]);
     return;
@@ -155,9 +164,9 @@ bool RedisSubscriber::was_forbidden(const SubscriberCheck& check) const {
   return check.was_forbidden(since, site_.order.version());
 }
 
-bool RedisSubscriber::is_justified(BytesView error, const SubscriberCheck& check) const {
-  if (error.starts_with("CLUSTERDOWN")) return has_change_failed_;
-  if (error.starts_with("NOPERM") || error.starts_with("NOAUTH")) return was_forbidden(check);
+bool RedisSubscriber::is_justified(BytesView error, const Subscription& one) const {
+  if (error.starts_with("CLUSTERDOWN")) return one.has_change_failed;
+  if (error.starts_with("NOPERM") || error.starts_with("NOAUTH")) return was_forbidden(one.check);
   return error.starts_with("LOST") && site_.order.may_have_dropped(safe_position_);
 }
 
@@ -168,7 +177,7 @@ bool RedisSubscriber::may_be_disconnected() const {
   };
   const auto may_end = [this](const auto& entry) {
     const SubscriberCheck& check = entry.second.check;
-    return was_forbidden(check) || (check.is_draining() && has_change_failed_) ||
+    return was_forbidden(check) || (check.is_draining() && entry.second.has_change_failed) ||
            site_.order.may_have_dropped(safe_position_);
   };
   return site_.order.ever(revokes_login, copied_version_) ||

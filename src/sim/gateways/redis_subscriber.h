@@ -28,6 +28,9 @@ class RedisSubscriber final : public RedisUser {
   struct Subscription {
     SubscriberCheck check;
     std::optional<NaiveStore::Moment> registered = {};
+    bool is_confirmation_written = false;
+    // A registration has failed since its last command, which ends every change that is pending.
+    bool has_change_failed = false;
   };
 
   bool is_active() const override { return site_.is_active(); }
@@ -35,6 +38,7 @@ class RedisSubscriber final : public RedisUser {
   void on_beat() override;
   void on_reply(const CommandWords& command, const kv::Value& reply) override;
   bool takes_as_message(const kv::Value& value) override;
+  void on_written(const kv::Value& reply, bool is_present) override;
   bool may_be_disconnected() const override;
   std::string kind_of_violation() const override { return "messages"; }
 
@@ -43,7 +47,7 @@ class RedisSubscriber final : public RedisUser {
   SiteClients::Done observe(const Bytes& payload);
   void on_registered(const kv::Registration& registration, NaiveStore::Moment moment);
   bool was_forbidden(const SubscriberCheck& check) const;
-  bool is_justified(BytesView error, const SubscriberCheck& check) const;
+  bool is_justified(BytesView error, const Subscription& one) const;
 
   const MessageSite site_;
   const std::function<bool()> is_quiet_;
@@ -56,7 +60,6 @@ class RedisSubscriber final : public RedisUser {
   std::map<Bytes, std::size_t> wanted_since_;
   // It cannot be lost while the log holds the gateway's position from before its last registration.
   std::uint64_t safe_position_ = 0;
-  bool has_change_failed_ = false;
   std::uint64_t messages_seen_ = 0;
 };
 

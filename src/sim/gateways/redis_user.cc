@@ -41,9 +41,10 @@ void RedisUser::connect() {
   ++connections_;
   incarnation_ = process_.incarnation();
   timeout_ = random_.between(300ms, random_.below(2) == 0 ? 2s : 20s);
-  const auto written = [this, reader = RespReader()](BytesView bytes) mutable {
+  const auto written = [this, number = connections_,
+                        reader = RespReader()](BytesView bytes) mutable {
     reader.add(bytes);
-    while (const auto reply = reader.next()) on_written(*reply);
+    while (const auto reply = reader.next()) on_written(*reply, number == connections_);
   };
   socket_ = process_.connect(
       address(), {[this](BytesView bytes) { receive(bytes); }, [this] { on_end(); }, written});

@@ -39,7 +39,7 @@ class RedisUser {
   virtual void on_reply(const CommandWords& command, const kv::Value& reply) = 0;
   virtual bool takes_as_message(const kv::Value& /*value*/) { return false; }
   // The gateway has written this whole reply to the present connection or to an earlier one.
-  virtual void on_written(const kv::Value& /*reply*/) {}
+  virtual void on_written(const kv::Value& /*reply*/, bool /*is_present*/) {}
   virtual bool may_be_disconnected() const { return is_half_closed_ && unanswered_.empty(); }
   virtual std::string kind_of_violation() const { return "gateway"; }
 

@@ -19,6 +19,7 @@ constexpr const char* kRaisingScript =
     "return {redis.call('INCR',KEYS[1]),redis.call('INCR',KEYS[2])}";
 // A reply of this size outgrows the first reservation of a connection.
 constexpr std::size_t kLongTextBytes = 1000;
+constexpr int kBeatsBetweenLastWrites = 5;
 
 // It is negative for a reply that is no count.
 std::int64_t count_in_reply(const kv::Value& reply) {
@@ -29,6 +30,25 @@ std::int64_t count_in_reply(const kv::Value& reply) {
 }
 
 }  // namespace
+
+RedisWriter::RedisWriter(GatewayProcess& gateway, const std::string& label, Random draws,
+                         SharedCounts& counts)
+    : RedisUser(gateway, label, draws), counts_(counts) {
+  gateway.env().events.after(0ms, [this] { note_version(); });
+}
+
+void RedisWriter::note_version() {
+  if (cluster_has(Feature::kConditionalWrites)) {
+    has_watch_from_ = process().env().checker.agreed();
+  } else {
+    process().env().events.after(kBeat, [this] { note_version(); });
+  }
+}
+
+// After the load it still connects for the write that is owed, but it no longer times out.
+bool RedisWriter::is_active() const {
+  return process().clients().are_asking() || (process().owes_write() && !is_connected());
+}
 
 // --- commands
 
@@ -43,8 +63,9 @@ void RedisWriter::on_connected() {
 
 // An update takes longer to simulate with more sites, so their writers act on fewer beats.
 void RedisWriter::on_beat() {
+  if (is_active()) process().set_owes_write(true);
   if (!unanswered().empty() || is_half_closed()) return;
-  if (!is_active()) return disconnect();
+  if (!is_active()) return process().owes_write() ? write_after_load() : disconnect();
   if (now() / kBeat % (2 + std::ssize(process().env().config.sites)) != 0) return;
   if (cluster_has(Feature::kScripts) && !std::exchange(has_allowed_scripts_, true)) allow_scripts();
   // Writes of unknown outcome could explain a wrong reply, so it soon moves to new keys.
@@ -55,6 +76,14 @@ void RedisWriter::on_beat() {
   }
   submit(draw_pipeline());
   if (random().below(16) == 0) half_close();
+}
+
+// Even a healed cluster may need longer than the short deadline that the gateway has drawn.
+void RedisWriter::write_after_load() {
+  if (now() / kBeat % kBeatsBetweenLastWrites != 0) return;
+  process().backend().use_default_deadline();
+  text_after_load_ = fmt::format("{} ends with {}", name(), ++nonce_);
+  submit({{"SET", own_key("text"), text_after_load_}});
 }
 
 void RedisWriter::allow_scripts() {
@@ -107,6 +136,7 @@ std::vector<CommandWords> RedisWriter::draw_pipeline() {
 
 void RedisWriter::submit(std::vector<CommandWords> pipeline) {
   pipeline_ = std::move(pipeline);
+  least_state_ = process().newest_seen();
   least_shared_ = counts_.highest[process().clients().beside(0).site];
   for (const CommandWords& command : pipeline_) {
     if (command[0] == "SET") own_.unconfirmed_texts.insert(command[2]);
@@ -136,7 +166,11 @@ void RedisWriter::on_reply(const CommandWords& command, const kv::Value& reply) 
 void RedisWriter::on_watched(const CommandWords& command, const kv::Value& reply) {
   if (reply.has_error()) {
     // WATCH is a read, which servers may answer before they have executed a raise of the version.
-    if (!reply.error().starts_with("ERR unknown command")) on_error(command, reply.error());
+    const bool may_be_unknown =
+        command[0] == "WATCH" && (!has_watch_from_ || least_state_ < *has_watch_from_);
+    if (!may_be_unknown || !reply.error().starts_with("ERR unknown command")) {
+      on_error(command, reply.error());
+    }
     return disconnect();
   }
   if (command[0] == "WATCH") return;
@@ -186,6 +220,7 @@ void RedisWriter::check(const CommandWords& command, const kv::Value& reply) {
   } else if (command[0] == "SET") {
     is_right = reply.simple() == "OK" && !own_.unconfirmed_texts.extract(command[2]).empty();
     own_.text = command[2];
+    if (own_.text == text_after_load_) process().set_owes_write(false);
   } else if (command[0] == "INCR") {
     is_right = reply.integer() > own_.count && explains_count(reply.integer());
   } else if (reply.has_bulk() || reply.has_null()) {

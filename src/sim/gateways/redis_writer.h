@@ -1,7 +1,7 @@
 // A user of a gateway that sends pipelines, transactions and scripts, and judges them by their
 // replies alone. It has a text and a counter of its own, which must show each confirmed write and
 // no refused one. All writers also raise two shared counters together, so these must always be
-// equal.
+// equal. After the load, they write until their gateway has confirmed one more write.
 #pragma once
 
 #include <cstdint>
@@ -23,8 +23,8 @@ struct SharedCounts {
 
 class RedisWriter final : public RedisUser {
  public:
-  RedisWriter(GatewayProcess& gateway, const std::string& label, Random draws, SharedCounts& counts)
-      : RedisUser(gateway, label, draws), counts_(counts) {}
+  RedisWriter(GatewayProcess& gateway, const std::string& label, Random draws,
+              SharedCounts& counts);
 
  private:
   // What its own keys may hold. A write whose outcome is unknown may be executed at any later time.
@@ -36,13 +36,15 @@ class RedisWriter final : public RedisUser {
     std::int64_t unconfirmed_raises = 0;
   };
 
-  bool is_active() const override { return process().clients().are_asking(); }
+  bool is_active() const override;
   void on_connected() override;
   void on_beat() override;
   void on_reply(const CommandWords& command, const kv::Value& reply) override;
 
   bool cluster_has(Feature feature) const { return process().env().checker.rules().has(feature); }
   Bytes own_key(const char* kind) const;
+  void note_version();
+  void write_after_load();
   void allow_scripts();
   CommandWords draw_command();
   std::vector<CommandWords> draw_transaction(bool raises);
@@ -65,6 +67,9 @@ class RedisWriter final : public RedisUser {
   std::optional<std::int64_t> watched_count_;
   std::int64_t least_shared_ = 0;
   bool has_allowed_scripts_ = false;
+  std::optional<Sequence> has_watch_from_;  // Every state from this one on knows WATCH.
+  Sequence least_state_ = 0;                // No older state answers the pipeline.
+  Bytes text_after_load_;
 };
 
 }  // namespace steward::sim

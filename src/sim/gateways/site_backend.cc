@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "service/audit/audit.pb.h"
+#include "sim/exemptions.h"
 #include "wire/pack.h"
 
 namespace steward::sim {
@@ -14,12 +16,27 @@ Result<connect::Answer> backend_answer(const client::Completion& completion) {
   return connect::Answer{completion.sequence, *completion.result};
 }
 
+// A gateway wraps its requests if the cluster keeps a graph.
+std::optional<kv::Request> pop_or_return_in(BytesView payload) {
+  kv::Request request;
+  const auto is_in = [&request](const Bytes& bytes) {
+    return request.ParseFromString(bytes) && request.commands_size() == 1 && !request.atomic() &&
+           (request.sender() != 0 || request.returns_elements());
+  };
+  if (is_in(Bytes(payload))) return request;
+  audit::Request wrapped;
+  if (wrapped.ParseFromString(Bytes(payload)) && is_in(wrapped.service())) return request;
+  return std::nullopt;
+}
+
 }  // namespace
 
 void SiteBackend::restart(Duration deadline) {
   ++incarnation_;
   deadline_ = deadline;
-  open_ = evicted_results_ = 0;
+  open_ = 0;
+  awaited_.clear();
+  has_abandoned_ = false;
   floor_ = newest_;
 }
 
@@ -28,12 +45,32 @@ void SiteBackend::submit(Bytes payload, bool packed, Callback done) {
 }
 
 void SiteBackend::submit_without_deadline(Bytes payload, bool packed, Callback done) {
-  const std::size_t parts = packed ? wire::parts_of(payload).size() : 1;
+  const std::uint64_t number = next_awaited_++;
+  Awaited& awaited = awaited_[number] = {std::move(done)};
+  for (const BytesView part : packed ? wire::parts_of(payload) : std::vector<BytesView>{payload}) {
+    const auto request = pop_or_return_in(part);
+    if (request && jobs_ != nullptr) awaited.excuses.push_back(jobs_->excuse_for(*request));
+  }
   send({std::move(payload), packed, std::chrono::years(100)},
-       [this, parts, done = std::move(done)](const Result<connect::Answer>& answer) {
-         if (!answer && answer.error().code == ErrorCode::kUnknown) evicted_results_ += parts;
-         done(answer);
-       });
+       std::bind_front(&SiteBackend::end_awaited, this, number));
+}
+
+void SiteBackend::end_awaited(std::uint64_t number, const Result<connect::Answer>& answer) {
+  const auto awaited = awaited_.extract(number);
+  if (awaited.empty()) return;  // It was abandoned.
+  if (exemptions::may_lose_its_element(!answer && answer.error().code == ErrorCode::kUnknown)) {
+    for (const JobLedger::Excuse& excuse : awaited.mapped().excuses) excuse();
+  }
+  awaited.mapped().done(answer);
+}
+
+bool SiteBackend::abandon_requests() {
+  has_abandoned_ = true;
+  const bool has_any = !awaited_.empty();
+  while (!awaited_.empty()) {
+    end_awaited(awaited_.begin()->first, Error{ErrorCode::kUnknown, "the gateway has stopped"});
+  }
+  return has_any;
 }
 
 void SiteBackend::query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
@@ -47,6 +84,7 @@ void SiteBackend::await_signal(wire::SignalWait wait, Callback done) {
 }
 
 void SiteBackend::send(SiteClients::Request request, Callback done) {
+  if (has_abandoned_) return;
   if (request.is_packed) probe<"gateway packs the requests of several users">();
   std::vector<SiteClients::Done> listeners;
   for (const Observer& observer : observers_) {

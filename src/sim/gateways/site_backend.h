@@ -5,8 +5,11 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
+#include <vector>
 
 #include "client/connect/backend.h"
+#include "sim/checks/job_ledger.h"
 #include "sim/gateways/virtual_host.h"
 #include "sim/workloads/site_clients.h"
 
@@ -36,10 +39,20 @@ class SiteBackend final : public connect::Backend {
   void restart(Duration deadline);
   void observe(Observer observer) { observers_.push_back(std::move(observer)); }
   bool is_idle() const { return open_ == 0; }
-  // It counts this gateway's requests without a deadline whose results the servers no longer had.
-  std::size_t evicted_results() const { return evicted_results_; }
+  void use_default_deadline() { deadline_ = connect::kRequestDeadline; }
+  void report_to(JobLedger& jobs) { jobs_ = &jobs; }
+  // Ends each request without a deadline with an unknown outcome, and likewise those that the
+  // gateway makes in response. Nothing leaves any more until restart(). Returns whether there were
+  // any.
+  bool abandon_requests();
 
  private:
+  struct Awaited {
+    Callback done;
+    std::vector<JobLedger::Excuse> excuses = {};
+  };
+
+  void end_awaited(std::uint64_t number, const Result<connect::Answer>& answer);
   void send(SiteClients::Request request, Callback done);
   SiteClients::Completed delayed(SiteClients::Completed completed);
 
@@ -50,7 +63,10 @@ class SiteBackend final : public connect::Backend {
   Duration deadline_{0};
   std::uint64_t incarnation_ = 0;
   std::size_t open_ = 0;
-  std::size_t evicted_results_ = 0;
+  JobLedger* jobs_ = nullptr;                 // It is null in a run without workers.
+  std::map<std::uint64_t, Awaited> awaited_;  // These are the requests without a deadline.
+  std::uint64_t next_awaited_ = 0;
+  bool has_abandoned_ = false;
   Sequence newest_ = 0;
   Sequence floor_ = 0;  // A new process would learn it from the servers (client/read_floor.h).
 };

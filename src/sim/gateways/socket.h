@@ -42,6 +42,9 @@ class Socket : public std::enable_shared_from_this<Socket> {
   bool has_user() const { return has_user_; }
   // Whether the gateway's end is open, and all bytes of both sides have been read.
   bool is_drained() const;
+  bool is_closed_by_gateway() const { return is_closed_; }
+  // A gateway keeps a reply while it waits for room, or finds out whether the user still reads.
+  bool may_delay_reply() const { return !is_closed_ && (on_room_ || has_hung_up_ || is_reset_); }
 
  private:
   class GatewayEnd;

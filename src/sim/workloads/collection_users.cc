@@ -1,7 +1,6 @@
 #include "sim/workloads/collection_users.h"
 
 #include <algorithm>
-#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,7 +22,7 @@ CollectionUsers::CollectionUsers(const Environment& environment, Random random, 
 void CollectionUsers::add(GatewayProcess& gateway) {
   const CollectionSite site{env_, gateway.clients(), check_};
   pause(writers_.emplace_back(Writer{site}));
-  gateway.on_end(std::bind_front(&JobLedger::gateway_ended, &check_.jobs()));
+  gateway.report_to(check_.jobs());
   for (int left = 2; left > 0; --left) {
     workers_.emplace_back(gateway, "worker " + std::to_string(workers_.size()), random_.fork(),
                           site, [this] { return are_writers_quiet(); });
