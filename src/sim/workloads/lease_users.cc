@@ -229,6 +229,8 @@ std::shared_ptr<LeaseUsers::Call> LeaseUsers::prepare(User& user, const kv::Requ
       Call{user, std::move(answered), env_.events.now(), route_of(is_ordered)});
   kv::Exchange& exchange = call->exchange;
   for (const kv::Command& one : request.commands()) exchange.add(kv::check(one).spec(), one);
+  // NaiveStore takes a request with a login for that of a confined writer, and knows no leases.
+  exchange.request().clear_login();
   exchange.request().set_atomic(request.atomic());
   *exchange.request().mutable_watches() = request.watches();
   if (!user.reserves) exchange.request().clear_reserved_bytes();
