@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "common/check.h"
 #include "gateway/commands/replies.h"
 
 namespace steward::gateway {
@@ -336,6 +337,11 @@ void Client::work(Budget& budget) {
   } else {
     wait_readable();
   }
+}
+
+Connection::Request Client::take_request() {
+  STEWARD_CHECK(request_.has_value());
+  return *std::exchange(request_, std::nullopt);
 }
 
 // A request takes no room in the scheduler while it pauses.

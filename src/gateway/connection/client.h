@@ -31,7 +31,7 @@ class Client : public std::enable_shared_from_this<Client> {
   // Call it every second. It may end the client.
   void tick(Duration now);
   // The request that has waited for the scheduler, and the end of it.
-  Connection::Request take_request() { return *std::exchange(request_, std::nullopt); }
+  Connection::Request take_request();
   void answered(const Result<Bytes>& result, std::optional<PoppedElements> popped = {});
 
   // When the gateway stops: refuses what has not left; whether all is answered; gives up the rest.

@@ -8,6 +8,7 @@
 
 #include <array>
 #include <boost/asio/post.hpp>
+#include <tuple>
 
 #include "gateway/foreign.h"
 
@@ -47,9 +48,9 @@ class SocketStream final : public Stream, private Handshake {
   SocketStream(tcp::socket socket, const TlsServer* server)
       : socket_(std::move(socket)), has_tls_(server != nullptr) {
     ErrorOf ignored;
-    socket_.non_blocking(true, ignored);
-    socket_.set_option(tcp::no_delay(true), ignored);
-    socket_.set_option(asio::socket_base::keep_alive(true), ignored);
+    std::ignore = socket_.non_blocking(true, ignored);
+    std::ignore = socket_.set_option(tcp::no_delay(true), ignored);
+    std::ignore = socket_.set_option(asio::socket_base::keep_alive(true), ignored);
     notice_vanishing(socket_.native_handle());
     if (has_tls_) session_ = server->new_session(socket_.native_handle());
   }
@@ -114,7 +115,7 @@ class SocketStream final : public Stream, private Handshake {
   void close() override {
     if (session_ && sound_) SSL_shutdown(session_.get());
     ErrorOf ignored;
-    socket_.close(ignored);
+    std::ignore = socket_.close(ignored);
   }
 
  private:

@@ -230,7 +230,7 @@ std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const R
   const bool heeds = heeds_own_time(request, checked.rules);
   if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
       !response.has_memory() && trace.sources.empty() && !has_foreign_context &&
-      !(heeds && request.sender() != 0 && std::ranges::any_of(checked.commands, may_tell_time))) {
+      (!heeds || request.sender() == 0 || std::ranges::none_of(checked.commands, may_tell_time))) {
     return std::nullopt;
   }
   Request done;
