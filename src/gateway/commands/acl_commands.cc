@@ -1,9 +1,8 @@
 #include "gateway/commands/acl_commands.h"
 
-#include <algorithm>
 #include <set>
 
-#include "gateway/commands/local_commands.h"
+#include "gateway/commands/describe.h"
 #include "service/commands/command_table.h"
 #include "service/request/reply.h"
 
@@ -27,10 +26,8 @@ void list_category(kv::Category category, kv::Values& names) {
   const auto add = [&](const kv::CommandSpec& spec) {
     if (!spec.stands_for.empty() || !spec.categories.has(category)) return;
     if (spec.subcommands.empty()) return names.add_values()->set_bulk(Bytes(spec.name));
-    for (std::string_view rest = spec.subcommands; !rest.empty();) {
-      const std::string_view word = rest.substr(0, rest.find(' '));
-      names.add_values()->set_bulk(Bytes(spec.name).append("|").append(word));
-      rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+    for (const std::string& word : words_in(spec.subcommands)) {
+      names.add_values()->set_bulk(Bytes(spec.name) + "|" + word);
     }
   };
   for (const kv::CommandSpec& spec : kv::commands()) add(spec);
@@ -63,19 +60,16 @@ void run_acl_getuser(Shared& shared, Session& /*session*/, const kv::Command& co
   if (shared.permissions.hides_users) return kv::set_error(reply, kUsersHidden);
   if (shared.permissions.rule_of(command.args(2)) == nullptr) return kv::set_null(reply);
   const kv::AccessRule rule = shown_rule(shared, command.args(2));
-  const auto add = [&map = *reply.mutable_map()](const char* key) -> kv::Value& {
-    map.add_values()->set_bulk(key);
-    return *map.add_values();
-  };
-  kv::Values& flags = *add("flags").mutable_set();
+  kv::Values& map = *reply.mutable_map();
+  kv::Values& flags = *add_entry(map, "flags").mutable_set();
   flags.add_values()->set_bulk(rule.enabled() ? "on" : "off");
   if (rule.nopass()) flags.add_values()->set_bulk("nopass");
-  kv::Values& passwords = *add("passwords").mutable_array();
+  kv::Values& passwords = *add_entry(map, "passwords").mutable_array();
   for (const Bytes& hash : rule.passwords()) passwords.add_values()->set_bulk(hash);
-  add("commands").set_bulk(kv::describe_commands(rule));
-  add("keys").set_bulk(kv::describe_keys(rule));
-  add("channels").set_bulk(kv::describe_channels(rule));
-  add("selectors").mutable_array();
+  add_entry(map, "commands").set_bulk(kv::describe_commands(rule));
+  add_entry(map, "keys").set_bulk(kv::describe_keys(rule));
+  add_entry(map, "channels").set_bulk(kv::describe_channels(rule));
+  add_entry(map, "selectors").mutable_array();
 }
 
 void run_acl_list(Shared& shared, Session& /*session*/, const kv::Command& /*command*/,

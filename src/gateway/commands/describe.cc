@@ -9,16 +9,6 @@
 namespace steward::gateway {
 namespace {
 
-// Calls visit(word) for each word of a list separated by blanks.
-template <class Visit>
-void for_each_word(std::string_view list, Visit visit) {
-  while (!list.empty()) {
-    const std::size_t end = std::min(list.find(' '), list.size());
-    visit(std::string(list.substr(0, end)));
-    list.remove_prefix(std::min(end + 1, list.size()));
-  }
-}
-
 // Bounds what a short request can make us describe.
 constexpr int kMaxDescribed = 1024;
 
@@ -29,17 +19,12 @@ bool too_many_names(const kv::Command& command, kv::Value& reply) {
   return true;
 }
 
-kv::Value& add_entry(kv::Values& map, std::string_view key) {
-  map.add_values()->set_bulk(std::string(key));
-  return *map.add_values();
-}
-
 // Returns the map for the parameters of `method`.
 kv::Values& add_key_spec(std::string_view access, int position, const char* method,
                          kv::Values& specs) {
   kv::Values& map = *specs.add_values()->mutable_map();
   kv::Values& flags = *add_entry(map, "flags").mutable_set();
-  for_each_word(access, [&](std::string word) { flags.add_values()->set_simple(word); });
+  for (const std::string& word : words_in(access)) flags.add_values()->set_simple(word);
   kv::Values& begin = *add_entry(map, "begin_search").mutable_map();
   add_entry(begin, "type").set_bulk("index");
   add_entry(*add_entry(begin, "spec").mutable_map(), "index").set_integer(position);
@@ -214,7 +199,21 @@ void run_command_list(Shared& /*shared*/, Session& /*session*/, const kv::Comman
   }
 }
 
-// Libraries insist on every field of Redis 7.0; what is not counted here is 0.
+kv::Value& add_entry(kv::Values& map, std::string_view key) {
+  map.add_values()->set_bulk(std::string(key));
+  return *map.add_values();
+}
+
+std::vector<std::string> words_in(std::string_view list) {
+  std::vector<std::string> words;
+  while (!list.empty()) {
+    const std::size_t end = std::min(list.find(' '), list.size());
+    words.emplace_back(list.substr(0, end));
+    list.remove_prefix(std::min(end + 1, list.size()));
+  }
+  return words;
+}
+
 std::string upper_case(std::string_view name) {
   std::string upper(name);
   for (char& c : upper) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
@@ -236,6 +235,7 @@ void run_help(Shared& /*shared*/, Session& /*session*/, const kv::Command& comma
   }
 }
 
+// Libraries insist on every field of Redis 7.0; what is not counted here is 0.
 std::string describe_session(const Session& session, Instant now, std::size_t longest) {
   std::string flags = session.subscriptions() > 0 ? "P" : "";
   if (session.transaction.is_open()) flags += 'x';
@@ -304,22 +304,6 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
     }
   }
   return {info.take(), info.wants("keyspace"), info.wants("memory")};
-}
-
-std::string describe_memory(const std::string& before, const kv::Memory& memory) {
-  return std::string(before.empty() ? "" : "\r\n") +
-         "# Memory\r\nused_memory:" + std::to_string(memory.used()) +
-         "\r\nmaxmemory:" + std::to_string(memory.limit()) + "\r\nmaxmemory_policy:noeviction\r\n";
-}
-
-std::string describe_keyspace(const std::string& before, std::int64_t keys,
-                              std::uint64_t deadlines) {
-  std::string text = before.empty() ? "" : "\r\n";
-  text += "# Keyspace\r\n";
-  if (keys > 0)
-    text += "db0:keys=" + std::to_string(keys) + ",expires=" + std::to_string(deadlines) +
-            ",avg_ttl=0\r\n";
-  return text;
 }
 
 }  // namespace steward::gateway

@@ -20,6 +20,9 @@ void run_command_list(Shared& shared, Session& session, const kv::Command& comma
                       kv::Value& reply);
 
 std::string upper_case(std::string_view name);
+std::vector<std::string> words_in(std::string_view list);  // Blanks separate them.
+// Appends a key to a map, and returns its value.
+kv::Value& add_entry(kv::Values& map, std::string_view key);
 
 // HELP of any command that has subcommands.
 void run_help(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
@@ -35,10 +38,5 @@ struct InfoText {
   bool wants_memory = false;
 };
 InfoText describe_gateway(const Shared& shared, const kv::Command& command);
-
-// These sections, as they follow `before`.
-std::string describe_memory(const std::string& before, const kv::Memory& memory);
-std::string describe_keyspace(const std::string& before, std::int64_t keys,
-                              std::uint64_t deadlines);
 
 }  // namespace steward::gateway

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/commands/describe.h"
 #include "service/commands/command_table.h"
 #include "service/request/reply.h"
 
@@ -13,11 +14,8 @@ bool printable(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return c >= '!' && c <= '~'; });
 }
 
-bool check_name(const std::string& name, kv::Value& reply) {
-  if (printable(name)) return true;
-  kv::set_error(reply, "ERR Client names cannot contain spaces, newlines or special characters.");
-  return false;
-}
+constexpr const char* kUnprintableName =
+    "ERR Client names cannot contain spaces, newlines or special characters.";
 
 // The options of a HELLO, of which none takes effect unless all are right.
 struct Hello {
@@ -26,17 +24,13 @@ struct Hello {
   const std::string* name = nullptr;
 };
 
-bool parse_hello(const kv::Command& command, Hello& hello, kv::Value& reply) {
+// The message of an error is the reply.
+Result<Hello> parse_hello(const kv::Command& command) {
+  Hello hello;
   if (command.args_size() >= 2) {
     const auto version = kv::parse_integer(command.args(1));
-    if (!version) {
-      kv::set_error(reply, "ERR Protocol version is not an integer or out of range");
-      return false;
-    }
-    if (*version != 2 && *version != 3) {
-      kv::set_error(reply, "NOPROTO unsupported protocol version");
-      return false;
-    }
+    if (!version) return bad_input("ERR Protocol version is not an integer or out of range");
+    if (*version != 2 && *version != 3) return bad_input("NOPROTO unsupported protocol version");
     hello.protocol = *version == 3 ? Protocol::kResp3 : Protocol::kResp2;
   }
   for (int i = 2; i < command.args_size(); ++i) {
@@ -47,33 +41,12 @@ bool parse_hello(const kv::Command& command, Hello& hello, kv::Value& reply) {
       i += 2;
     } else if (option == "setname" && operands >= 1) {
       hello.name = &command.args(++i);
-      if (!check_name(*hello.name, reply)) return false;
+      if (!printable(*hello.name)) return bad_input(kUnprintableName);
     } else {
-      kv::set_error(reply, "ERR Syntax error in HELLO option '" + command.args(i) + "'");
-      return false;
+      return bad_input("ERR Syntax error in HELLO option '" + command.args(i) + "'");
     }
   }
-  return true;
-}
-
-bool accept_hello(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  Hello hello;
-  if (!parse_hello(command, hello, reply)) return false;
-  if (const auto error =
-          hello.credentials ? log_in(shared, session, *hello.credentials) : std::nullopt) {
-    kv::set_error(reply, *error);
-    return false;
-  }
-  if (!session.authenticated) {
-    kv::set_error(reply,
-                  "NOAUTH HELLO must be called with the client already authenticated, otherwise "
-                  "the HELLO AUTH <user> <pass> option can be used to authenticate the client "
-                  "and select the RESP protocol version at the same time");
-    return false;
-  }
-  if (hello.name != nullptr) session.name = *hello.name;
-  session.protocol = hello.protocol.value_or(session.protocol);
-  return true;
+  return hello;
 }
 
 }  // namespace
@@ -85,9 +58,8 @@ std::optional<Credentials> credentials_of_auth(const kv::Command& command) {
 }
 
 std::optional<Credentials> credentials_of_hello(const kv::Command& command) {
-  Hello hello;
-  kv::Value ignored;
-  return parse_hello(command, hello, ignored) ? hello.credentials : std::nullopt;
+  const auto hello = parse_hello(command);
+  return hello ? hello->credentials : std::nullopt;
 }
 
 void run_auth(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
@@ -103,24 +75,33 @@ void run_auth(Shared& shared, Session& session, const kv::Command& command, kv::
 }
 
 void run_hello(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  if (!accept_hello(shared, session, command, reply)) return;
+  const auto hello = parse_hello(command);
+  if (!hello) return kv::set_error(reply, hello.error().message);
+  if (const auto& given = hello->credentials) {
+    if (const auto error = log_in(shared, session, *given)) return kv::set_error(reply, *error);
+  }
+  if (!session.authenticated) {
+    return kv::set_error(
+        reply,
+        "NOAUTH HELLO must be called with the client already authenticated, otherwise "
+        "the HELLO AUTH <user> <pass> option can be used to authenticate the client "
+        "and select the RESP protocol version at the same time");
+  }
+  if (hello->name != nullptr) session.name = *hello->name;
+  session.protocol = hello->protocol.value_or(session.protocol);
   kv::Values& map = *reply.mutable_map();
-  const auto add = [&map](std::string_view key) -> kv::Value& {
-    map.add_values()->set_bulk(std::string(key));
-    return *map.add_values();
-  };
-  add("server").set_bulk("redis");
-  add("version").set_bulk(std::string(kRedisVersion));
-  add("proto").set_integer(static_cast<int>(session.protocol));
-  add("id").set_integer(static_cast<std::int64_t>(session.id));
-  add("mode").set_bulk("standalone");
-  add("role").set_bulk("master");
-  add("modules").mutable_array();
+  add_entry(map, "server").set_bulk("redis");
+  add_entry(map, "version").set_bulk(std::string(kRedisVersion));
+  add_entry(map, "proto").set_integer(static_cast<int>(session.protocol));
+  add_entry(map, "id").set_integer(static_cast<std::int64_t>(session.id));
+  add_entry(map, "mode").set_bulk("standalone");
+  add_entry(map, "role").set_bulk("master");
+  add_entry(map, "modules").mutable_array();
 }
 
 void run_client_setname(Shared& /*shared*/, Session& session, const kv::Command& command,
                         kv::Value& reply) {
-  if (!check_name(command.args(2), reply)) return;
+  if (!printable(command.args(2))) return kv::set_error(reply, kUnprintableName);
   session.name = command.args(2);
   kv::set_ok(reply);
 }

@@ -1,5 +1,7 @@
 #include "gateway/commands/replies.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "gateway/commands/config_commands.h"
@@ -53,9 +55,17 @@ kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memo
 kv::Value completed_info(InfoText info, const kv::Value& keys,
                          const std::optional<kv::Memory>& memory) {
   std::string& text = info.text;
-  if (keys.has_integer() && info.wants_memory && memory) text += describe_memory(text, *memory);
+  if (keys.has_integer() && info.wants_memory && memory) {
+    text += text.empty() ? "# Memory\r\n" : "\r\n# Memory\r\n";
+    text += fmt::format("used_memory:{}\r\nmaxmemory:{}\r\nmaxmemory_policy:noeviction\r\n",
+                        memory->used(), memory->limit());
+  }
   if (keys.has_integer() && info.wants_keyspace) {
-    text += describe_keyspace(text, keys.integer(), memory ? memory->deadlines() : 0);
+    text += text.empty() ? "# Keyspace\r\n" : "\r\n# Keyspace\r\n";
+    if (keys.integer() > 0) {
+      text += fmt::format("db0:keys={},expires={},avg_ttl=0\r\n", keys.integer(),
+                          memory ? memory->deadlines() : 0);
+    }
   }
   kv::Value reply;
   reply.mutable_verbatim()->set_text(std::move(text));

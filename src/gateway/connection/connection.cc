@@ -366,7 +366,8 @@ void Connection::run_inquiry(Inquiry inquiry, const kv::Command& command) {
     case Inquiry::kInfo:
       return run_info(command);
     case Inquiry::kAclLog:
-      return slots_.add_ready(shared_.acl_log.run(command, session_.protocol));
+      shared_.acl_log.run(command, value);
+      return reply(value);
     case Inquiry::kConfigSet:
       if (auto passed_on = as_service_command(command)) return run_own(*std::move(passed_on));
       run_config_set(shared_, session_, command, value);
@@ -387,12 +388,10 @@ void Connection::run_info(const kv::Command& command) {
     value.mutable_verbatim()->set_text(std::move(info.text));
     return reply(value);
   }
-  Slot slot;
-  slot.kind = Slot::Kind::kInfo;
-  slot.text = std::move(info.text);
-  slot.memory = info.wants_memory;
-  slot.keyspace = info.wants_keyspace;
-  ask_memory(std::move(slot));
+  ask_memory({.kind = Slot::Kind::kInfo,
+              .text = std::move(info.text),
+              .memory = info.wants_memory,
+              .keyspace = info.wants_keyspace});
 }
 
 void Connection::ask_memory(Slot slot) {

@@ -50,47 +50,31 @@ void AclLog::add_all(const kv::Request& request, const kv::Response& response,
   }
 }
 
-Bytes AclLog::run(const kv::Command& command, Protocol protocol) {
+void AclLog::run(const kv::Command& command, kv::Value& reply) {
   if (command.args_size() > 3) {
-    return error_line("ERR unknown subcommand or wrong number of arguments for '" +
-                      command.args(1) + "'. Try ACL HELP.");
+    return kv::set_error(reply, "ERR unknown subcommand or wrong number of arguments for '" +
+                                    command.args(1) + "'. Try ACL HELP.");
   }
   const std::string word = command.args_size() == 3 ? kv::lower_case(command.args(2)) : "10";
   if (word == "reset") {
     entries_.clear();
-    return "+OK\r\n";
+    return kv::set_ok(reply);
   }
   const auto wanted = kv::parse_integer(word);
-  if (!wanted) return error_line(kv::kNotAnInteger);
-  const auto shown =
-      static_cast<std::size_t>(std::clamp<std::int64_t>(*wanted, 0, std::ssize(entries_)));
-  Bytes out;
-  write_array_header(shown, out);
-  for (std::size_t i = 0; i < shown; ++i) write(entries_[i], protocol, out);
-  return out;
-}
-
-void AclLog::write(const Entry& entry, Protocol protocol, Bytes& out) const {
-  const auto field = [&out](std::string_view name, BytesView value) {
-    write_bulk(name, out);
-    write_bulk(value, out);
-  };
-  out += protocol == Protocol::kResp3 ? "%7\r\n" : "*14\r\n";
-  write_bulk("count", out);
-  out += fmt::format(":{}\r\n", entry.count);
-  field("reason", entry.subject.reason);
-  field("context", entry.subject.context);
-  field("object", entry.subject.object);
-  field("username", entry.subject.user);
-  write_bulk("age-seconds", out);
-  const std::string age =
-      fmt::format("{:.3f}", std::chrono::duration<double>(host_.now() - entry.time).count());
-  if (protocol == Protocol::kResp3) {
-    out += "," + age + "\r\n";
-  } else {
-    write_bulk(age, out);
+  if (!wanted) return kv::set_error(reply, kv::kNotAnInteger);
+  kv::Values& shown = *reply.mutable_array();
+  for (const Entry& entry : entries_) {
+    if (shown.values_size() >= *wanted) break;
+    kv::Values& map = *shown.add_values()->mutable_map();
+    add_entry(map, "count").set_integer(entry.count);
+    add_entry(map, "reason").set_bulk(Bytes(entry.subject.reason));
+    add_entry(map, "context").set_bulk(Bytes(entry.subject.context));
+    add_entry(map, "object").set_bulk(entry.subject.object);
+    add_entry(map, "username").set_bulk(entry.subject.user);
+    const std::chrono::duration<double> age = host_.now() - entry.time;
+    add_entry(map, "age-seconds").set_real(fmt::format("{:.3f}", age.count()));
+    add_entry(map, "client-info").set_bulk(entry.client);
   }
-  field("client-info", entry.client);
 }
 
 }  // namespace steward::gateway

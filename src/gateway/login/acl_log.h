@@ -10,8 +10,8 @@
 #include <string_view>
 
 #include "gateway/host.h"
-#include "gateway/resp.h"
 #include "service/access/access.pb.h"
+#include "service/request/kv.pb.h"
 
 namespace steward::gateway {
 
@@ -31,8 +31,8 @@ class AclLog {
     return counts_.at(static_cast<std::size_t>(reason));
   }
 
-  // Runs ACL LOG. The reply is encoded, because a kv::Value cannot hold its fractions.
-  Bytes run(const kv::Command& command, Protocol protocol);
+  // Runs ACL LOG.
+  void run(const kv::Command& command, kv::Value& reply);
 
  private:
   struct Subject {
@@ -47,10 +47,8 @@ class AclLog {
     Subject subject;
     std::string client;
     Instant time;
-    std::uint64_t count = 1;
+    std::int64_t count = 1;
   };
-
-  void write(const Entry& entry, Protocol protocol, Bytes& out) const;
 
   const Host& host_;
   std::deque<Entry> entries_;  // The newest is first.
