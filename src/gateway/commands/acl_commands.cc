@@ -36,31 +36,30 @@ void list_category(kv::Category category, kv::Values& names) {
 
 }  // namespace
 
-void run_acl_cat(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
-                 kv::Value& reply) {
-  if (command.args_size() > 3) {
-    return kv::set_error(reply, "ERR unknown subcommand or wrong number of arguments for '" +
-                                    command.args(1) + "'. Try ACL HELP.");
+void run_acl_cat(const LocalCall& call) {
+  if (call.command.args_size() > 3) {
+    return kv::set_error(call.reply, "ERR unknown subcommand or wrong number of arguments for '" +
+                                         call.command.args(1) + "'. Try ACL HELP.");
   }
-  if (command.args_size() == 2) {
+  if (call.command.args_size() == 2) {
     for (const auto name : kv::kCategories)
-      reply.mutable_array()->add_values()->set_bulk(Bytes(name));
+      call.reply.mutable_array()->add_values()->set_bulk(Bytes(name));
     return;
   }
-  const auto category = kv::category_called(kv::lower_case(command.args(2)));
+  const auto category = kv::category_called(kv::lower_case(call.command.args(2)));
   if (!category) {
-    return kv::set_error(reply,
-                         "ERR Unknown category '" + kv::quotable(command.args(2), 128) + "'");
+    return kv::set_error(call.reply,
+                         "ERR Unknown category '" + kv::quotable(call.command.args(2), 128) + "'");
   }
-  list_category(*category, *reply.mutable_array());
+  list_category(*category, *call.reply.mutable_array());
 }
 
-void run_acl_getuser(Shared& shared, Session& /*session*/, const kv::Command& command,
-                     kv::Value& reply) {
-  if (shared.permissions.hides_users) return kv::set_error(reply, kUsersHidden);
-  if (shared.permissions.rule_of(command.args(2)) == nullptr) return kv::set_null(reply);
-  const kv::AccessRule rule = shown_rule(shared, command.args(2));
-  kv::Values& map = *reply.mutable_map();
+void run_acl_getuser(const LocalCall& call) {
+  if (call.shared.permissions.hides_users) return kv::set_error(call.reply, kUsersHidden);
+  if (call.shared.permissions.rule_of(call.command.args(2)) == nullptr)
+    return kv::set_null(call.reply);
+  const kv::AccessRule rule = shown_rule(call.shared, call.command.args(2));
+  kv::Values& map = *call.reply.mutable_map();
   kv::Values& flags = *add_entry(map, "flags").mutable_set();
   flags.add_values()->set_bulk(rule.enabled() ? "on" : "off");
   if (rule.nopass()) flags.add_values()->set_bulk("nopass");
@@ -72,30 +71,26 @@ void run_acl_getuser(Shared& shared, Session& /*session*/, const kv::Command& co
   add_entry(map, "selectors").mutable_array();
 }
 
-void run_acl_list(Shared& shared, Session& /*session*/, const kv::Command& /*command*/,
-                  kv::Value& reply) {
-  if (shared.permissions.hides_users) return kv::set_error(reply, kUsersHidden);
-  for (const Bytes& name : names_of_users(shared)) {
-    reply.mutable_array()->add_values()->set_bulk(
-        fmt::format("user {} {}", name, kv::describe_rule(shown_rule(shared, name), false)));
+void run_acl_list(const LocalCall& call) {
+  if (call.shared.permissions.hides_users) return kv::set_error(call.reply, kUsersHidden);
+  for (const Bytes& name : names_of_users(call.shared)) {
+    call.reply.mutable_array()->add_values()->set_bulk(
+        fmt::format("user {} {}", name, kv::describe_rule(shown_rule(call.shared, name), false)));
   }
 }
 
-void run_acl_users(Shared& shared, Session& /*session*/, const kv::Command& /*command*/,
-                   kv::Value& reply) {
-  if (shared.permissions.hides_users) return kv::set_error(reply, kUsersHidden);
-  for (const Bytes& name : names_of_users(shared))
-    reply.mutable_array()->add_values()->set_bulk(name);
+void run_acl_users(const LocalCall& call) {
+  if (call.shared.permissions.hides_users) return kv::set_error(call.reply, kUsersHidden);
+  for (const Bytes& name : names_of_users(call.shared))
+    call.reply.mutable_array()->add_values()->set_bulk(name);
 }
 
-void run_acl_whoami(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
-                    kv::Value& reply) {
-  reply.set_bulk(Bytes(user_name(session.login)));
+void run_acl_whoami(const LocalCall& call) {
+  call.reply.set_bulk(Bytes(user_name(call.session.login)));
 }
 
-void refuse_acl_change(Shared& /*shared*/, Session& /*session*/, const kv::Command& /*command*/,
-                       kv::Value& reply) {
-  kv::set_error(reply,
+void refuse_acl_change(const LocalCall& call) {
+  kv::set_error(call.reply,
                 "ERR the cluster stores the rules, and operators change them with `steward acl`");
 }
 

@@ -5,14 +5,12 @@
 
 namespace steward::gateway {
 
-void run_acl_cat(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
-void run_acl_getuser(Shared& shared, Session& session, const kv::Command& command,
-                     kv::Value& reply);
-void run_acl_list(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
-void run_acl_users(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
-void run_acl_whoami(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
+void run_acl_cat(const LocalCall& call);
+void run_acl_getuser(const LocalCall& call);
+void run_acl_list(const LocalCall& call);
+void run_acl_users(const LocalCall& call);
+void run_acl_whoami(const LocalCall& call);
 // It answers all subcommands that would change or store rules.
-void refuse_acl_change(Shared& shared, Session& session, const kv::Command& command,
-                       kv::Value& reply);
+void refuse_acl_change(const LocalCall& call);
 
 }  // namespace steward::gateway

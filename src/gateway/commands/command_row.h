@@ -16,7 +16,13 @@ struct Credentials;
 struct Session;
 struct Shared;
 
-using LocalHandler = void (*)(Shared&, Session&, const kv::Command&, kv::Value& reply);
+struct LocalCall {
+  Shared& shared;
+  Session& session;
+  const kv::Command& command;
+  kv::Value& reply;
+};
+using LocalHandler = void (*)(const LocalCall&);
 
 // Its password is checked on another thread before its handler runs.
 struct LoginCommand {

@@ -130,70 +130,64 @@ class InfoBuilder {
 
 }  // namespace
 
-void run_command(Shared& /*shared*/, Session& /*session*/, const kv::Command& /*command*/,
-                 kv::Value& reply) {
-  kv::Values& list = *reply.mutable_array();
+void run_command(const LocalCall& call) {
+  kv::Values& list = *call.reply.mutable_array();
   for (const kv::CommandSpec* spec : all_commands()) describe_spec(*spec, *list.add_values());
 }
 
-void run_command_count(Shared& /*shared*/, Session& /*session*/, const kv::Command& /*command*/,
-                       kv::Value& reply) {
-  kv::set_integer(reply, static_cast<std::int64_t>(all_commands().size()));
+void run_command_count(const LocalCall& call) {
+  kv::set_integer(call.reply, static_cast<std::int64_t>(all_commands().size()));
 }
 
-void run_command_docs(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
-                      kv::Value& reply) {
-  if (too_many_names(command, reply)) return;
-  kv::Values& map = *reply.mutable_map();
-  if (command.args_size() == 2) {
+void run_command_docs(const LocalCall& call) {
+  if (too_many_names(call.command, call.reply)) return;
+  kv::Values& map = *call.reply.mutable_map();
+  if (call.command.args_size() == 2) {
     for (const kv::CommandSpec* spec : all_commands()) document_spec(*spec, map);
   }
-  for (int i = 2; i < command.args_size(); ++i) {
-    if (const kv::CommandSpec* spec = find_any(command.args(i))) document_spec(*spec, map);
+  for (int i = 2; i < call.command.args_size(); ++i) {
+    if (const kv::CommandSpec* spec = find_any(call.command.args(i))) document_spec(*spec, map);
   }
 }
 
-void run_command_getkeys(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
-                         kv::Value& reply) {
+void run_command_getkeys(const LocalCall& call) {
   kv::Command inner;
-  for (int i = 2; i < command.args_size(); ++i) inner.add_args(command.args(i));
+  for (int i = 2; i < call.command.args_size(); ++i) inner.add_args(call.command.args(i));
   const kv::CommandSpec* spec = find_any(inner.args(0));
-  if (spec == nullptr) return kv::set_error(reply, "ERR Invalid command specified");
+  if (spec == nullptr) return kv::set_error(call.reply, "ERR Invalid command specified");
   if (!spec->has_keys() && !spec->runs_script()) {
-    return kv::set_error(reply, "ERR The command has no key arguments");
+    return kv::set_error(call.reply, "ERR The command has no key arguments");
   }
   if (!spec->accepts(inner.args_size())) {
-    return kv::set_error(reply, "ERR Invalid number of arguments specified for command");
+    return kv::set_error(call.reply, "ERR Invalid number of arguments specified for command");
   }
   const int count_at = spec->keys.count_at;
   if (count_at != 0 && !spec->runs_script() && kv::declared_keys(inner, count_at) == 0) {
-    return kv::set_error(reply, "ERR Invalid arguments specified for command");
+    return kv::set_error(call.reply, "ERR Invalid arguments specified for command");
   }
-  kv::Values& keys = *reply.mutable_array();
+  kv::Values& keys = *call.reply.mutable_array();
   kv::CheckedCommand(*spec, inner).for_each_key([&](const Bytes& key, const kv::Use& /*use*/) {
     keys.add_values()->set_bulk(key);
   });
 }
 
-void run_command_info(Shared& shared, Session& session, const kv::Command& command,
-                      kv::Value& reply) {
-  if (too_many_names(command, reply)) return;
-  if (command.args_size() == 2) return run_command(shared, session, command, reply);
-  kv::Values& list = *reply.mutable_array();
-  for (int i = 2; i < command.args_size(); ++i) {
+void run_command_info(const LocalCall& call) {
+  if (too_many_names(call.command, call.reply)) return;
+  if (call.command.args_size() == 2) return run_command(call);
+  kv::Values& list = *call.reply.mutable_array();
+  for (int i = 2; i < call.command.args_size(); ++i) {
     kv::Value& entry = *list.add_values();
-    if (const kv::CommandSpec* spec = find_any(command.args(i))) describe_spec(*spec, entry);
+    if (const kv::CommandSpec* spec = find_any(call.command.args(i))) describe_spec(*spec, entry);
   }
 }
 
-void run_command_list(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
-                      kv::Value& reply) {
-  if (command.args_size() > 2) {
-    const bool filters = kv::lower_case(command.args(2)) == "filterby";
-    return kv::set_error(reply,
+void run_command_list(const LocalCall& call) {
+  if (call.command.args_size() > 2) {
+    const bool filters = kv::lower_case(call.command.args(2)) == "filterby";
+    return kv::set_error(call.reply,
                          filters ? "ERR Steward does not support FILTERBY" : kv::kSyntaxError);
   }
-  kv::Values& names = *reply.mutable_array();
+  kv::Values& names = *call.reply.mutable_array();
   for (const kv::CommandSpec* spec : all_commands()) {
     names.add_values()->set_bulk(std::string(spec->name));
   }
@@ -220,13 +214,13 @@ std::string upper_case(std::string_view name) {
   return upper;
 }
 
-void run_help(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
-              kv::Value& reply) {
-  const auto add = [&reply](const std::string& line) {
-    reply.mutable_array()->add_values()->set_simple(line);
+void run_help(const LocalCall& call) {
+  const auto add = [&call](const std::string& line) {
+    call.reply.mutable_array()->add_values()->set_simple(line);
   };
-  add(upper_case(command.args(0)) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
-  const std::string prefix = kv::lower_case(command.args(0)) + "|";
+  add(upper_case(call.command.args(0)) +
+      " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+  const std::string prefix = kv::lower_case(call.command.args(0)) + "|";
   for (const LocalCommand& row : local_commands()) {
     if (!row.spec.name.starts_with(prefix)) continue;
     add(upper_case(row.spec.name.substr(prefix.size())) + (row.arguments.empty() ? "" : " ") +

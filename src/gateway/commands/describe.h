@@ -7,17 +7,12 @@
 
 namespace steward::gateway {
 
-void run_command(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
-void run_command_count(Shared& shared, Session& session, const kv::Command& command,
-                       kv::Value& reply);
-void run_command_docs(Shared& shared, Session& session, const kv::Command& command,
-                      kv::Value& reply);
-void run_command_getkeys(Shared& shared, Session& session, const kv::Command& command,
-                         kv::Value& reply);
-void run_command_info(Shared& shared, Session& session, const kv::Command& command,
-                      kv::Value& reply);
-void run_command_list(Shared& shared, Session& session, const kv::Command& command,
-                      kv::Value& reply);
+void run_command(const LocalCall& call);
+void run_command_count(const LocalCall& call);
+void run_command_docs(const LocalCall& call);
+void run_command_getkeys(const LocalCall& call);
+void run_command_info(const LocalCall& call);
+void run_command_list(const LocalCall& call);
 
 std::string upper_case(std::string_view name);
 std::vector<std::string> words_in(std::string_view list);  // Blanks separate them.
@@ -25,7 +20,7 @@ std::vector<std::string> words_in(std::string_view list);  // Blanks separate th
 kv::Value& add_entry(kv::Values& map, std::string_view key);
 
 // HELP of any command that has subcommands.
-void run_help(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
+void run_help(const LocalCall& call);
 
 // One line of CLIENT LIST, without its end. The names that the client chose are cut to a length.
 std::string describe_session(const Session& session, Instant now,

@@ -17,69 +17,63 @@ namespace {
 
 using kv::lower_case;
 
-void run_ping(Shared& /*shared*/, Session& session, const kv::Command& command, kv::Value& reply) {
-  if (command.args_size() > 2) {
-    kv::set_error(reply, "ERR wrong number of arguments for 'ping' command");
-  } else if (session.only_listens()) {
-    reply.mutable_array()->add_values()->set_bulk("pong");
-    reply.mutable_array()->add_values()->set_bulk(command.args_size() == 2 ? command.args(1) : "");
-  } else if (command.args_size() == 2) {
-    reply.set_bulk(command.args(1));
+void run_ping(const LocalCall& call) {
+  if (call.command.args_size() > 2) {
+    kv::set_error(call.reply, "ERR wrong number of arguments for 'ping' command");
+  } else if (call.session.only_listens()) {
+    call.reply.mutable_array()->add_values()->set_bulk("pong");
+    call.reply.mutable_array()->add_values()->set_bulk(
+        call.command.args_size() == 2 ? call.command.args(1) : "");
+  } else if (call.command.args_size() == 2) {
+    call.reply.set_bulk(call.command.args(1));
   } else {
-    reply.set_simple("PONG");
+    call.reply.set_simple("PONG");
   }
 }
 
-void run_echo(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
-              kv::Value& reply) {
-  reply.set_bulk(command.args(1));
+void run_echo(const LocalCall& call) { call.reply.set_bulk(call.command.args(1)); }
+
+void run_unwatch(const LocalCall& call) {
+  call.session.watched = {};
+  kv::set_ok(call.reply);
 }
 
-void run_unwatch(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
-                 kv::Value& reply) {
-  session.watched = {};
-  kv::set_ok(reply);
+void run_client_getname(const LocalCall& call) {
+  kv::set_bulk_or_null(call.reply, call.session.name.empty() ? nullptr : &call.session.name);
 }
 
-void run_client_getname(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
-                        kv::Value& reply) {
-  kv::set_bulk_or_null(reply, session.name.empty() ? nullptr : &session.name);
+void run_client_id(const LocalCall& call) {
+  kv::set_integer(call.reply, static_cast<std::int64_t>(call.session.id));
 }
 
-void run_client_id(Shared& /*shared*/, Session& session, const kv::Command& /*command*/,
-                   kv::Value& reply) {
-  kv::set_integer(reply, static_cast<std::int64_t>(session.id));
+void run_client_info(const LocalCall& call) {
+  call.reply.mutable_verbatim()->set_text(describe_session(call.session, call.shared.host.now()) +
+                                          "\n");
 }
 
-void run_client_info(Shared& shared, Session& session, const kv::Command& /*command*/,
-                     kv::Value& reply) {
-  reply.mutable_verbatim()->set_text(describe_session(session, shared.host.now()) + "\n");
-}
-
-void run_client_list(Shared& shared, Session& /*session*/, const kv::Command& command,
-                     kv::Value& reply) {
-  if (command.args_size() > 2) {
-    const std::string filter = lower_case(command.args(2));
+void run_client_list(const LocalCall& call) {
+  if (call.command.args_size() > 2) {
+    const std::string filter = lower_case(call.command.args(2));
     const bool is_known = filter == "type" || filter == "id";
-    return kv::set_error(reply, is_known ? "ERR Steward does not support the filters of CLIENT LIST"
+    return kv::set_error(call.reply, is_known
+                                         ? "ERR Steward does not support the filters of CLIENT LIST"
                                          : kv::kSyntaxError);
   }
   std::string lines;
-  for (const auto& [id, session] : shared.sessions) {
-    lines += describe_session(*session, shared.host.now()) + "\n";
+  for (const auto& [id, session] : call.shared.sessions) {
+    lines += describe_session(*session, call.shared.host.now()) + "\n";
     if (lines.size() > limits::kMaxResultBytes) {
-      return kv::set_error(reply, "ERR the list exceeds 8 MiB: give clients shorter names");
+      return kv::set_error(call.reply, "ERR the list exceeds 8 MiB: give clients shorter names");
     }
   }
-  reply.mutable_verbatim()->set_text(lines);
+  call.reply.mutable_verbatim()->set_text(lines);
 }
 
 // Nothing is ever evicted here, so either answer is the truth.
-void run_client_no_evict(Shared& /*shared*/, Session& /*session*/, const kv::Command& command,
-                         kv::Value& reply) {
-  const std::string mode = lower_case(command.args(2));
-  if (mode != "on" && mode != "off") return kv::set_error(reply, kv::kSyntaxError);
-  kv::set_ok(reply);
+void run_client_no_evict(const LocalCall& call) {
+  const std::string mode = lower_case(call.command.args(2));
+  if (mode != "on" && mode != "off") return kv::set_error(call.reply, kv::kSyntaxError);
+  kv::set_ok(call.reply);
 }
 
 namespace rows {
@@ -206,10 +200,11 @@ constexpr LocalCommand kLocalCommands[] = {
 
 using rows::kLocalCommands;
 
-const LocalCommand* find_row(std::string_view name) {
-  const auto it = std::find_if(std::begin(kLocalCommands), std::end(kLocalCommands),
-                               [&](const LocalCommand& row) { return row.spec.name == name; });
-  return it == std::end(kLocalCommands) ? nullptr : &*it;
+CommandRow find_row(std::string_view name) {
+  for (const LocalCommand& row : kLocalCommands) {
+    if (row.spec.name == name) return {&row.spec, &row};
+  }
+  return {};
 }
 
 // The rows of its subcommands follow a container.
@@ -218,15 +213,18 @@ bool is_container(const LocalCommand& row) {
   return next != std::end(kLocalCommands) && next->spec.name.find('|') != std::string_view::npos;
 }
 
-// Clients cannot name the commands that only gateways send.
-const kv::CommandSpec* find_public(std::string_view name) {
+// Clients cannot name the commands that only gateways send, or a subcommand in one word.
+CommandRow row_called(std::string_view name) {
   const kv::CommandSpec* spec = kv::find_command(name);
-  return spec != nullptr && spec->stands_for.empty() ? spec : nullptr;
+  if (spec != nullptr && spec->stands_for.empty()) return {spec};
+  const std::string lower = lower_case(name);
+  return lower.find('|') == std::string::npos ? find_row(lower) : CommandRow();
 }
 
 // As Redis quotes it in the error.
-std::string unknown_subcommand_error(const LocalCommand& container, std::string_view subcommand) {
-  const std::string name = upper_case(container.spec.name);
+std::string unknown_subcommand_error(const kv::CommandSpec& container,
+                                     std::string_view subcommand) {
+  const std::string name = upper_case(container.name);
   const std::string_view quoted =
       subcommand.substr(0, std::min<std::size_t>(128, subcommand.find('\0')));
   return "ERR unknown subcommand '" + std::string(quoted) + "'. Try " + name + " HELP.";
@@ -250,13 +248,9 @@ std::optional<std::string> unsupported_error(const kv::Command& command,
 std::span<const LocalCommand> local_commands() { return kLocalCommands; }
 
 CommandRow look_up(const kv::Command& command) {
-  if (const kv::CommandSpec* spec = find_public(command.args(0))) return {spec};
-  const std::string name = lower_case(command.args(0));
-  const LocalCommand* row = name.find('|') == std::string::npos ? find_row(name) : nullptr;
-  if (row != nullptr && command.args_size() > 1 && is_container(*row)) {
-    row = find_row(name + "|" + lower_case(command.args(1)));
-  }
-  return {row == nullptr ? nullptr : &row->spec, row};
+  const CommandRow row = row_called(command.args(0));
+  if (row.local == nullptr || command.args_size() < 2 || !is_container(*row.local)) return row;
+  return find_row(std::string(row.spec->name) + "|" + lower_case(command.args(1)));
 }
 
 std::optional<std::string> check_command(CommandRow row, const kv::Command& command) {
@@ -264,7 +258,7 @@ std::optional<std::string> check_command(CommandRow row, const kv::Command& comm
     const kv::CommandSpec* container = find_any(command.args(0));
     if (auto error = unsupported_error(command, container)) return error;
     if (container == nullptr) return "ERR " + kv::unknown_command_error(command);
-    return unknown_subcommand_error(*find_row(container->name), command.args(1));
+    return unknown_subcommand_error(*container, command.args(1));
   }
   if (!row.spec->accepts(command.args_size())) return "ERR " + kv::arity_error(*row.spec);
   if (row.local != nullptr) return std::nullopt;
@@ -285,11 +279,6 @@ std::vector<const kv::CommandSpec*> all_commands() {
   return specs;
 }
 
-const kv::CommandSpec* find_any(std::string_view name) {
-  if (const kv::CommandSpec* spec = find_public(name)) return spec;
-  const std::string lower = lower_case(name);
-  const LocalCommand* row = lower.find('|') == std::string::npos ? find_row(lower) : nullptr;
-  return row == nullptr ? nullptr : &row->spec;
-}
+const kv::CommandSpec* find_any(std::string_view name) { return row_called(name).spec; }
 
 }  // namespace steward::gateway

@@ -62,63 +62,64 @@ std::optional<Credentials> credentials_of_hello(const kv::Command& command) {
   return hello ? hello->credentials : std::nullopt;
 }
 
-void run_auth(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  const auto given = credentials_of_auth(command);
-  if (!given) return kv::set_error(reply, kv::kSyntaxError);
-  if (command.args_size() == 2 && shared.permissions.is_known && is_open_to_all(shared)) {
-    return kv::set_error(reply,
+void run_auth(const LocalCall& call) {
+  const auto given = credentials_of_auth(call.command);
+  if (!given) return kv::set_error(call.reply, kv::kSyntaxError);
+  if (call.command.args_size() == 2 && call.shared.permissions.is_known &&
+      is_open_to_all(call.shared)) {
+    return kv::set_error(call.reply,
                          "ERR AUTH <password> called without any password configured for the "
                          "default user. Are you sure your configuration is correct?");
   }
-  if (const auto error = log_in(shared, session, *given)) return kv::set_error(reply, *error);
-  kv::set_ok(reply);
+  if (const auto error = log_in(call.shared, call.session, *given))
+    return kv::set_error(call.reply, *error);
+  kv::set_ok(call.reply);
 }
 
-void run_hello(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  const auto hello = parse_hello(command);
-  if (!hello) return kv::set_error(reply, hello.error().message);
+void run_hello(const LocalCall& call) {
+  const auto hello = parse_hello(call.command);
+  if (!hello) return kv::set_error(call.reply, hello.error().message);
   if (const auto& given = hello->credentials) {
-    if (const auto error = log_in(shared, session, *given)) return kv::set_error(reply, *error);
+    if (const auto error = log_in(call.shared, call.session, *given))
+      return kv::set_error(call.reply, *error);
   }
-  if (!session.authenticated) {
+  if (!call.session.authenticated) {
     return kv::set_error(
-        reply,
+        call.reply,
         "NOAUTH HELLO must be called with the client already authenticated, otherwise "
         "the HELLO AUTH <user> <pass> option can be used to authenticate the client "
         "and select the RESP protocol version at the same time");
   }
-  if (hello->name != nullptr) session.name = *hello->name;
-  session.protocol = hello->protocol.value_or(session.protocol);
-  kv::Values& map = *reply.mutable_map();
+  if (hello->name != nullptr) call.session.name = *hello->name;
+  call.session.protocol = hello->protocol.value_or(call.session.protocol);
+  kv::Values& map = *call.reply.mutable_map();
   add_entry(map, "server").set_bulk("redis");
   add_entry(map, "version").set_bulk(std::string(kRedisVersion));
-  add_entry(map, "proto").set_integer(static_cast<int>(session.protocol));
-  add_entry(map, "id").set_integer(static_cast<std::int64_t>(session.id));
+  add_entry(map, "proto").set_integer(static_cast<int>(call.session.protocol));
+  add_entry(map, "id").set_integer(static_cast<std::int64_t>(call.session.id));
   add_entry(map, "mode").set_bulk("standalone");
   add_entry(map, "role").set_bulk("master");
   add_entry(map, "modules").mutable_array();
 }
 
-void run_client_setname(Shared& /*shared*/, Session& session, const kv::Command& command,
-                        kv::Value& reply) {
-  if (!printable(command.args(2))) return kv::set_error(reply, kUnprintableName);
-  session.name = command.args(2);
-  kv::set_ok(reply);
+void run_client_setname(const LocalCall& call) {
+  if (!printable(call.command.args(2))) return kv::set_error(call.reply, kUnprintableName);
+  call.session.name = call.command.args(2);
+  kv::set_ok(call.reply);
 }
 
-void run_client_setinfo(Shared& /*shared*/, Session& session, const kv::Command& command,
-                        kv::Value& reply) {
-  const std::string option = kv::lower_case(command.args(2));
-  const std::string& text = command.args(3);
+void run_client_setinfo(const LocalCall& call) {
+  const std::string option = kv::lower_case(call.command.args(2));
+  const std::string& text = call.command.args(3);
   if (option != "lib-name" && option != "lib-ver") {
-    return kv::set_error(reply, "ERR Unrecognized option '" + command.args(2) + "'");
+    return kv::set_error(call.reply, "ERR Unrecognized option '" + call.command.args(2) + "'");
   }
   if (!printable(text)) {
     return kv::set_error(
-        reply, "ERR " + option + " cannot contain spaces, newlines or special characters.");
+        call.reply, "ERR " + option + " cannot contain spaces, newlines or special characters.");
   }
-  (option == "lib-name" ? session.library_name : session.library_version) = text;
-  kv::set_ok(reply);
+  (option == "lib-name" ? call.session.library_name : call.session.library_version) = text;
+  kv::set_ok(call.reply);
 }
 
 }  // namespace steward::gateway

@@ -7,12 +7,10 @@
 
 namespace steward::gateway {
 
-void run_auth(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
-void run_hello(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
-void run_client_setname(Shared& shared, Session& session, const kv::Command& command,
-                        kv::Value& reply);
-void run_client_setinfo(Shared& shared, Session& session, const kv::Command& command,
-                        kv::Value& reply);
+void run_auth(const LocalCall& call);
+void run_hello(const LocalCall& call);
+void run_client_setname(const LocalCall& call);
+void run_client_setinfo(const LocalCall& call);
 
 // These return nullopt unless the command is a well-formed login.
 std::optional<Credentials> credentials_of_auth(const kv::Command& command);

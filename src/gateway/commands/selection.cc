@@ -28,14 +28,14 @@ Result<audit::View> view_called(const Shared& shared, BytesView argument) {
 
 }  // namespace
 
-void run_select(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply) {
-  const auto view = view_called(shared, command.args(1));
+void run_select(const LocalCall& call) {
+  const auto view = view_called(call.shared, call.command.args(1));
   if (!view) {
-    note_refused_select(shared, session, command);
-    return kv::set_error(reply, view.error().message);
+    note_refused_select(call.shared, call.session, call.command);
+    return kv::set_error(call.reply, view.error().message);
   }
-  session.select(*view);
-  kv::set_ok(reply);
+  call.session.select(*view);
+  kv::set_ok(call.reply);
 }
 
 // Many clients send SELECT 0 although their user may not, and they are where they want to be.

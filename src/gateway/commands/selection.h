@@ -11,7 +11,7 @@
 namespace steward::gateway {
 
 // With accountability, it also selects the states that an operator has regenerated.
-void run_select(Shared& shared, Session& session, const kv::Command& command, kv::Value& reply);
+void run_select(const LocalCall& call);
 // Takes a SELECT that has failed for any reason, such as a missing permission.
 void note_refused_select(const Shared& shared, Session& session, const kv::Command& command);
 

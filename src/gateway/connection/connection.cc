@@ -327,7 +327,7 @@ void Connection::run(ParsedCommand parsed) {
   const auto* login = row.as<LoginCommand>();
   const LocalHandler handler = login ? login->handler : std::get<LocalHandler>(row.local->action);
   kv::Value value;
-  handler(shared_, session_, parsed.command, value);
+  handler({shared_, session_, parsed.command, value});
   reply(value);
 }
 
