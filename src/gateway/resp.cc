@@ -1,6 +1,7 @@
 #include "gateway/resp.h"
 
 #include <algorithm>
+#include <charconv>
 #include <limits>
 #include <utility>
 
@@ -24,63 +25,37 @@ constexpr std::string_view kStrangerTooLarge = "NOAUTH Authentication required."
 
 bool is_blank(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
+char take_char(std::string_view& text) {
+  const char first = text.front();
+  text.remove_prefix(1);
+  return first;
 }
 
-char unescape(char c) {
-  switch (c) {
-    case 'n':
-      return '\n';
-    case 'r':
-      return '\r';
-    case 't':
-      return '\t';
-    case 'b':
-      return '\b';
-    case 'a':
-      return '\a';
-    default:
-      return c;
-  }
-}
-
-// Reads the inside of "…" from `at` on. False when the quote does not close before a blank.
-bool take_double_quoted(std::string_view line, std::size_t& at, Bytes& out) {
-  while (at < line.size()) {
-    const char c = line[at];
-    if (c == '\\' && at + 3 < line.size() && line[at + 1] == 'x' && hex_digit(line[at + 2]) >= 0 &&
-        hex_digit(line[at + 3]) >= 0) {
-      out += static_cast<char>(hex_digit(line[at + 2]) * 16 + hex_digit(line[at + 3]));
-      at += 4;
-    } else if (c == '\\' && at + 1 < line.size()) {
-      out += unescape(line[at + 1]);
-      at += 2;
-    } else if (c == '"') {
-      ++at;
-      return at == line.size() || is_blank(line[at]);
-    } else {
-      out += c;
-      ++at;
+// Takes what follows a backslash within "…" off `text`, which is not empty.
+char take_escaped(std::string_view& text) {
+  if (text.size() >= 3 && text.front() == 'x') {
+    unsigned char byte = 0;
+    if (std::from_chars(text.data() + 1, text.data() + 3, byte, 16).ptr == text.data() + 3) {
+      text.remove_prefix(3);
+      return static_cast<char>(byte);
     }
   }
-  return false;
+  const char letter = take_char(text);
+  const std::size_t control = std::string_view("nrtba").find(letter);
+  return control == std::string_view::npos ? letter : "\n\r\t\b\a"[control];
 }
 
-bool take_single_quoted(std::string_view line, std::size_t& at, Bytes& out) {
-  while (at < line.size()) {
-    if (line[at] == '\\' && at + 1 < line.size() && line[at + 1] == '\'') {
-      out += '\'';
-      at += 2;
-    } else if (line[at] == '\'') {
-      ++at;
-      return at == line.size() || is_blank(line[at]);
-    } else {
-      out += line[at++];
+// Takes the rest of "…" or '…' off `text`. False when the quote does not close before a blank.
+bool take_quoted(char quote, std::string_view& text, Bytes& out) {
+  while (!text.empty()) {
+    char c = take_char(text);
+    if (c == quote) return text.empty() || is_blank(text.front());
+    if (c == '\\' && quote == '"' && !text.empty()) {
+      c = take_escaped(text);
+    } else if (c == '\\' && text.starts_with(quote)) {
+      c = take_char(text);
     }
+    out += c;
   }
   return false;
 }
@@ -89,22 +64,17 @@ bool take_single_quoted(std::string_view line, std::size_t& at, Bytes& out) {
 
 std::optional<std::vector<Bytes>> split_inline(std::string_view line) {
   std::vector<Bytes> words;
-  std::size_t at = 0;
   while (true) {
-    while (at < line.size() && is_blank(line[at])) ++at;
-    if (at == line.size()) return words;
+    while (!line.empty() && is_blank(line.front())) line.remove_prefix(1);
+    if (line.empty()) return words;
     Bytes& word = words.emplace_back();
-    while (at < line.size() && !is_blank(line[at])) {
-      const char c = line[at++];
-      if (c == '"') {
-        if (!take_double_quoted(line, at, word)) return std::nullopt;
-        break;
+    while (!line.empty() && !is_blank(line.front())) {
+      const char c = take_char(line);
+      if (c != '"' && c != '\'') {
+        word += c;
+      } else if (!take_quoted(c, line, word)) {
+        return std::nullopt;
       }
-      if (c == '\'') {
-        if (!take_single_quoted(line, at, word)) return std::nullopt;
-        break;
-      }
-      word += c;
     }
   }
 }
