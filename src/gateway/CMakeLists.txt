@@ -11,8 +11,7 @@ steward_library(gateway
     login/acl_log.cc login/logins.cc login/password_checker.cc login/passwords.cc
     login/rules_watch.cc
     socket/access.cc socket/asio_host.cc socket/event_loop.cc socket/exposure.cc socket/gateway.cc
-    socket/measure.cc socket/open_files.cc socket/revocation.cc socket/socket_stream.cc
-    socket/tls.cc
+    socket/open_files.cc socket/revocation.cc socket/socket_stream.cc socket/tls.cc
     subscriptions/fan_out.cc subscriptions/key_waiters.cc subscriptions/log_follower.cc
     subscriptions/outbox.cc subscriptions/subscriber.cc
   DEPS steward_common steward_crypto steward_service steward_connect steward_net OpenSSL::SSL

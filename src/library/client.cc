@@ -2,14 +2,11 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <future>
 #include <thread>
 #include <utility>
 
-#include "common/wall_clock.h"
 #include "crypto/group_keys.h"
-#include "crypto/secret.h"
 #include "gateway/connection/packer.h"
 #include "gateway/resp.h"
 #include "gateway/socket/asio_host.h"
@@ -141,21 +138,19 @@ class Client::Impl {
   struct PendingCommand {
     PendingCommand(Impl& client, Done<CommandReply> then)
         : exchange(kv::Exchange::Style::kLibrary, client.clock_, client.provenance_),
-          timer(client.context_),
           done(std::move(then)) {}
     kv::Exchange exchange;
-    boost::asio::steady_timer timer;
+    gateway::Host::Timer timer;
     Done<CommandReply> done;
     std::chrono::steady_clock::time_point begun = std::chrono::steady_clock::now();
   };
 
   void attempt(const std::shared_ptr<PendingCommand>& pending) {
     const kv::Route route{pending->exchange.writes(), backend_->keeps_graph().value_or(false)};
-    kv::Exchange::Attempt next = pending->exchange.next(route, wall_clock());
+    kv::Exchange::Attempt next = pending->exchange.next(route, host_.wall_clock());
     if (next.pause == 0ms) return send(pending, std::move(next));
     ++open_;
-    pending->timer.expires_after(next.pause);
-    pending->timer.async_wait([this, pending, next](const boost::system::error_code& /*never*/) {
+    pending->timer = host_.after(next.pause, [this, pending, next] {
       send(pending, next);
       --open_;
     });
@@ -170,7 +165,7 @@ class Client::Impl {
   void take(const std::shared_ptr<PendingCommand>& pending, const Bytes& result) {
     using Progress = kv::Exchange::Progress;
     kv::Response response;
-    const auto progress = pending->exchange.take(result, wall_clock(), response);
+    const auto progress = pending->exchange.take(result, host_.wall_clock(), response);
     if (!progress) return pending->done(progress.error());
     if (*progress == Progress::kSenseless) return pending->done(decode_reply({}));
     if (*progress == Progress::kDone) return pending->done(decode_reply(response));
@@ -193,7 +188,7 @@ class Client::Impl {
   std::shared_ptr<gateway::Packer> packer_;
   audit::Provenance provenance_;
   std::unique_ptr<Watches> watches_;
-  kv::SenderClock clock_{read_u64(crypto::SecretBytes::random(8).view(), 0)};
+  kv::SenderClock clock_{host_.random()};
   std::atomic<std::size_t> open_ = 1;  // requests, and the owner
   std::thread thread_;
 };

@@ -98,20 +98,7 @@ void Client::greet() {
   // A client that has sent nothing has only looked whether the port is there.
   if (outcome == Io::kEnded) return reason.empty() ? end() : refuse_handshake(reason);
   phase_ = Phase::kHandshake;
-  begin_handshake();
-}
-
-// It can make us hold some 200 KiB, which is too much for as many as may be clients.
-void Client::begin_handshake() {
-  common_.handshakes->add([self = shared_from_this()] {
-    if (!self->connection_) return;
-    auto& others = self->common_.in_handshake;
-    if (others.size() >= self->common_.max_handshakes) {
-      others.begin()->second->refuse_handshake("too many others came meanwhile");
-    }
-    others.emplace(self->number_, self.get());
-    self->go_on_with_handshake();
-  });
+  shake_hands();
 }
 
 void Client::shake_hands() {
@@ -120,14 +107,20 @@ void Client::shake_hands() {
   });
 }
 
+// It can make us hold some 200 KiB, which is too much for as many as may be clients.
 void Client::go_on_with_handshake() {
+  auto& under_way = common_.in_handshake;
+  if (!under_way.contains(number_) && under_way.size() >= common_.max_handshakes) {
+    under_way.begin()->second->refuse_handshake("too many others came meanwhile");
+  }
+  under_way.emplace(number_, this);
   std::string reason;
   const Io outcome = stream_->tls()->shake(reason);
   if (outcome == Io::kEnded) return refuse_handshake(reason);
   if (outcome == Io::kDone) {
     phase_ = Phase::kServing;
     deadline_.reset();
-    common_.in_handshake.erase(number_);
+    under_way.erase(number_);
     note_standing();
   }
   wait_readable();

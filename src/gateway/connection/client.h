@@ -57,7 +57,6 @@ class Client : public std::enable_shared_from_this<Client> {
 
   void limit_handshake();
   void greet();
-  void begin_handshake();
   void shake_hands();
   void go_on_with_handshake();
   void refuse_handshake(const std::string& reason);

@@ -7,7 +7,6 @@
 #include "gateway/commands/local_commands.h"
 #include "gateway/commands/replies.h"
 #include "gateway/commands/selection.h"
-#include "gateway/connection/round_limits.h"
 #include "gateway/login/logins.h"
 #include "service/commands/command_table.h"
 #include "service/request/reply.h"
@@ -29,6 +28,17 @@ constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
 // What Redis takes for HTTP, too.
 bool is_http(BytesView word) {
   return kv::has_word("post host:", kv::lower_case(word.substr(0, 64)));
+}
+
+// Whether the earlier commands of the round have to be answered before this one.
+bool needs_answer_first(CommandRow row, const kv::Request& earlier, bool has_write) {
+  if (earlier.commands().empty()) return false;
+  // A blocking pop begins with a read under the gateway's own login, and its result is awaited for
+  // longer than any other. A move can share an update that is needed anyway.
+  if (row.spec->blocks()) return !row.spec->moves() || !has_write;
+  // ACL LOG has to show the refusals of the earlier commands, and an earlier CONFIG GET must not
+  // show a later CONFIG SET.
+  return row.is(Inquiry::kAclLog) || (row.is(Inquiry::kConfigSet) && earlier.wants_memory());
 }
 
 std::string error_of_discarded(const std::string& cause) {

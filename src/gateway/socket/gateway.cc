@@ -1,14 +1,19 @@
 #include "gateway/socket/gateway.h"
 
-#include <list>
+#include <openssl/ssl.h>
+
+#include <algorithm>
+#include <ctime>
+#include <vector>
 
 #include "common/log.h"
 #include "gateway/connection/common.h"
+#include "gateway/counters.h"
 #include "gateway/socket/asio_host.h"
 #include "gateway/socket/exposure.h"
-#include "gateway/socket/measure.h"
 #include "gateway/socket/open_files.h"
 #include "gateway/socket/socket_stream.h"
+#include "gateway/subscriptions/fan_out.h"
 #include "net/address_watch.h"
 #include "net/listen.h"
 
@@ -35,17 +40,66 @@ constexpr const char* kOwnHostRemedy =
 // How often files of passwords and certificates are looked at.
 constexpr std::chrono::seconds kRefreshInterval(1);
 
-// One address at which clients come.
-struct Door {
+// Of the certificate that new connections get, which may be older than its file.
+void measure_certificate(const TlsServer& tls, metrics::Samples& samples) {
+  const X509* const certificate = SSL_CTX_get0_certificate(tls.context());
+  std::tm end{};
+  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1) return;
+  samples.add(counters::kCertificateExpiry,
+              static_cast<std::uint64_t>(std::max<std::time_t>(timegm(&end), 0)));
+}
+
+void measure_clients(const Common& common, metrics::Samples& samples) {
+  const Shared& shared = common.shared;
+  samples.add(counters::kClients, common.clients.size());
+  samples.add(counters::kBlockedClients, shared.fan_out->waiters().size());
+  const ElementReturns& returns = common.pops->returns();
+  samples.add(counters::kUnansweredPops, common.pops->size());
+  samples.add(counters::kElementsToReturn, returns.held());
+  samples.add(counters::kReturnedElements, returns.returned());
+  samples.add(counters::kLostElements, returns.lost());
+  samples.add(counters::kMaxClients, shared.max_connections);
+  samples.add(counters::kConnections, shared.connections_received);
+  samples.add(counters::kCommands, shared.commands_processed);
+  const auto add_refusals = [&samples](const char* reason, const Refusals& refusals) {
+    samples.add(counters::kRefusals, refusals.count(), {{"reason", reason}});
+  };
+  add_refusals("wrong_password", shared.wrong_passwords);
+  add_refusals("failed_handshake", shared.failed_handshakes);
+  add_refusals("other_protocol", shared.foreign);
+  add_refusals("too_many_clients", shared.rejected);
+  add_refusals("evicted", shared.evicted);
+  add_refusals("dropped_subscriber", shared.subscribers.dropped);
+  add_refusals("subscriber_timeout", shared.subscribers.timed_out);
+  add_refusals("revoked_login", shared.revoked);
+  const auto add_denials = [&](const char* name, kv::Refusal::Reason reason) {
+    samples.add(counters::kDenials, shared.acl_log.count(reason), {{"reason", name}});
+  };
+  add_denials("command", kv::Refusal::COMMAND);
+  add_denials("key", kv::Refusal::KEY);
+  add_denials("channel", kv::Refusal::CHANNEL);
+  samples.add(counters::kSubscriptions, shared.fan_out->subscriptions());
+  samples.add(counters::kUnconfirmed,
+              static_cast<std::uint64_t>(shared.fan_out->unconfirmed_for().count()));
+  samples.add(counters::kDeliveries, shared.subscribers.messages);
+  samples.add(counters::kQueuedMessages, shared.subscribers.queued_bytes);
+  samples.add(counters::kRequestsInFlight, common.scheduler.under_way());
+  samples.add(counters::kRequestsWaiting, common.scheduler.waiting());
+  samples.add(counters::kBuffered, common.buffers.shared_bytes());
+}
+
+// One address at which clients come. Its handlers do nothing once it is gone.
+struct Door : std::enable_shared_from_this<Door> {
+  explicit Door(tcp::acceptor listening) : acceptor(std::move(listening)) {}
+
   tcp::acceptor acceptor;
-  Host::Timer retry = {};
+  Host::Timer retry;
 };
 
-}  // namespace
-
-class Gateway::Impl : public std::enable_shared_from_this<Impl> {
+class ListeningGateway final : public Gateway {
  public:
-  Impl(asio::io_context& context, const GatewayOptions& options, connect::Backend& backend)
+  ListeningGateway(asio::io_context& context, const GatewayOptions& options,
+                   connect::Backend& backend)
       : context_(context), common_(std::make_shared<Common>(host_, backend)) {
     common_->scheduler.set_window_scale(options.window_scale);
     common_->shared.linearizable_reads = options.linearizable_reads;
@@ -76,23 +130,24 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
       if (error) return cannot_listen(options, error.message());
       if (Status status = check_exposure(endpoint, options); !status) return status;
       common_->shared.port = endpoint.port();
-      doors_.push_back({std::move(acceptor)});
+      doors_.push_back(std::make_shared<Door>(std::move(acceptor)));
     }
-    for (Door& door : doors_) accept(door);
+    for (const auto& door : doors_) accept(*door);
     common_->start();
     refresh_later();
     return {};
   }
 
-  void stop(Duration patience, std::function<void()> done) {
+  void stop(Duration patience, std::function<void()> done) override {
     doors_.clear();
     common_->stop(patience, std::move(done));
   }
 
-  std::uint16_t port() const { return common_->shared.port; }
-  std::string addresses() const { return address_watch_->describe(); }
-  void measure(metrics::Samples& samples) const {
-    measure_clients(*common_, access_->tls(), samples);
+  std::uint16_t port() const override { return common_->shared.port; }
+  std::string addresses() const override { return address_watch_->describe(); }
+  void measure(metrics::Samples& samples) const override {
+    measure_clients(*common_, samples);
+    if (const TlsServer* tls = access_->tls()) measure_certificate(*tls, samples);
   }
 
  private:
@@ -109,12 +164,11 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   void accept(Door& door) {
     const auto peer = std::make_shared<tcp::endpoint>();
     const auto accepted = [this, &door, peer](const ErrorOf& error, tcp::socket socket) {
-      if (common_->stopping) return;
       if (error) return accept_later(door, error);
       admit(std::move(socket), *peer);
       accept(door);
     };
-    door.acceptor.async_accept(*peer, while_alive(this, accepted));
+    door.acceptor.async_accept(*peer, while_alive(&door, accepted));
   }
 
   // In an idle process the allocator would keep what a crowd has left behind.
@@ -157,32 +211,20 @@ class Gateway::Impl : public std::enable_shared_from_this<Impl> {
   AsioHost host_{context_};
   std::optional<Access> access_;
   const std::shared_ptr<Common> common_;
-  std::list<Door> doors_;
+  std::vector<std::shared_ptr<Door>> doors_;
   std::unique_ptr<net::AddressWatch> address_watch_;
   Host::Timer refresh_;
   std::size_t most_held_ = 0;
 };
 
+}  // namespace
+
 Result<std::unique_ptr<Gateway>> Gateway::listen(asio::io_context& context,
                                                  const GatewayOptions& options,
                                                  connect::Backend& backend) {
-  auto impl = std::make_shared<Impl>(context, options, backend);
-  if (Status opened = impl->open(options); !opened.ok()) return opened.error();
-  return std::unique_ptr<Gateway>(new Gateway(std::move(impl)));
-}
-
-Gateway::Gateway(std::shared_ptr<Impl> impl) : impl_(std::move(impl)) {}
-
-Gateway::~Gateway() = default;
-
-std::uint16_t Gateway::port() const { return impl_->port(); }
-
-std::string Gateway::addresses() const { return impl_->addresses(); }
-
-void Gateway::measure(metrics::Samples& samples) const { impl_->measure(samples); }
-
-void Gateway::stop(Duration patience, std::function<void()> done) {
-  impl_->stop(patience, std::move(done));
+  auto gateway = std::make_unique<ListeningGateway>(context, options, backend);
+  if (Status opened = gateway->open(options); !opened.ok()) return opened.error();
+  return std::unique_ptr<Gateway>(std::move(gateway));
 }
 
 }  // namespace steward::gateway

@@ -51,22 +51,17 @@ class Gateway {
   static Result<std::unique_ptr<Gateway>> listen(boost::asio::io_context& context,
                                                  const GatewayOptions& options,
                                                  connect::Backend& backend);
-  ~Gateway();  // closes every connection; on the context's thread, or when that has stopped
+  // It closes every connection; on the context's thread, or when that has stopped.
+  virtual ~Gateway() = default;
 
-  std::uint16_t port() const;
-  std::string addresses() const;  // on which it listens, for the log
-  void measure(metrics::Samples& samples) const;
+  virtual std::uint16_t port() const = 0;
+  virtual std::string addresses() const = 0;  // on which it listens, for the log
+  virtual void measure(metrics::Samples& samples) const = 0;
 
   // Takes no more clients or commands, answers those that it has sent on, refuses those that it has
   // only read, and calls `done` when every connection is closed: after `patience` at the latest.
   // Once, on the context's thread.
-  void stop(Duration patience, std::function<void()> done);
-
- private:
-  class Impl;
-  explicit Gateway(std::shared_ptr<Impl> impl);
-
-  std::shared_ptr<Impl> impl_;
+  virtual void stop(Duration patience, std::function<void()> done) = 0;
 };
 
 }  // namespace steward::gateway
