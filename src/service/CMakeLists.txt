@@ -9,7 +9,7 @@ steward_library(service
     commands/algebra_commands.cc commands/call.cc commands/collection_call.cc
     commands/command_table.cc commands/expiry_commands.cc commands/hash_commands.cc
     commands/key_commands.cc commands/list_commands.cc commands/member_commands.cc
-    commands/message_commands.cc commands/number_commands.cc commands/own_time.cc
+    commands/message_commands.cc commands/own_time.cc
     commands/pop_commands.cc commands/script_commands.cc commands/script_store.cc
     commands/search_commands.cc commands/set_options.cc commands/sorted_set_commands.cc
     commands/string_commands.cc

@@ -2,7 +2,6 @@
 // counted.
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <map>
 #include <span>
@@ -12,7 +11,6 @@
 
 #include "service/commands/command_groups.h"
 #include "service/commands/handlers.h"
-#include "service/request/rows.h"
 #include "service/request/scores.h"
 
 namespace steward::kv {
@@ -199,7 +197,7 @@ void run_algebra(CollectionCall& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kAlgebraCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kAlgebraCommands[] = {
   {"sdiff", -2, run_algebra<Algebra::kDifference>, Feature::kCollections, kOnSets, {kReadOnly},
    many_keys(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
    {"1.0.0", "O(N log N)", "Returns the difference of sets"}},
@@ -248,11 +246,11 @@ constexpr auto kAlgebraCommands = std::to_array<CommandSpec>({
    {kWrite, kDenyOom}, key_and_counted_sources(kStores), kShortReply, Work::kWholeCollections,
    event("zunionstore"),
    {"2.0.0", "O(N log N)", "Stores the union of sorted sets"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> algebra_commands() { return row::kAlgebraCommands; }
+CommandGroup algebra_commands() { return row::kAlgebraCommands; }
 
 }  // namespace steward::kv

@@ -7,22 +7,23 @@
 
 #include <span>
 
-#include "service/request/command_spec.h"
+#include "service/request/rows.h"
 
 namespace steward::kv {
 
-std::span<const CommandSpec> algebra_commands();
-std::span<const CommandSpec> expiry_commands();
-std::span<const CommandSpec> hash_commands();
-std::span<const CommandSpec> key_commands();
-std::span<const CommandSpec> list_commands();
-std::span<const CommandSpec> member_commands();
-std::span<const CommandSpec> message_commands();
-std::span<const CommandSpec> number_commands();
-std::span<const CommandSpec> pop_commands();
-std::span<const CommandSpec> script_commands();
-std::span<const CommandSpec> search_commands();
-std::span<const CommandSpec> sorted_set_commands();
-std::span<const CommandSpec> string_commands();
+using CommandGroup = std::span<const CommandSpec>;
+
+CommandGroup algebra_commands();
+CommandGroup expiry_commands();
+CommandGroup hash_commands();
+CommandGroup key_commands();
+CommandGroup list_commands();
+CommandGroup member_commands();
+CommandGroup message_commands();
+CommandGroup pop_commands();
+CommandGroup script_commands();
+CommandGroup search_commands();
+CommandGroup sorted_set_commands();
+CommandGroup string_commands();
 
 }  // namespace steward::kv

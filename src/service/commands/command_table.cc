@@ -8,17 +8,16 @@
 #include "service/commands/command_groups.h"
 
 namespace steward::kv {
-namespace {
 
 // COMMAND shows the rows in this order: first the commands that need no feature, then the others,
 // and each of the two sets by name.
-const std::vector<CommandSpec>& all_rows() {
+std::span<const CommandSpec> commands() {
   static const std::vector<CommandSpec> rows = [] {
     std::vector<CommandSpec> all;
     for (const auto group :
          {algebra_commands(), expiry_commands(), hash_commands(), key_commands(), list_commands(),
-          member_commands(), message_commands(), number_commands(), pop_commands(),
-          script_commands(), search_commands(), sorted_set_commands(), string_commands()}) {
+          member_commands(), message_commands(), pop_commands(), script_commands(),
+          search_commands(), sorted_set_commands(), string_commands()}) {
       all.insert(all.end(), group.begin(), group.end());
     }
     std::ranges::sort(all, {}, [](const CommandSpec& spec) {
@@ -29,10 +28,6 @@ const std::vector<CommandSpec>& all_rows() {
   return rows;
 }
 
-}  // namespace
-
-std::span<const CommandSpec> commands() { return all_rows(); }
-
 const CommandSpec* find_command(std::string_view name) {
   // Names are letters only, whose cases differ in one bit.
   const auto same = [](char given, char lower) { return (given | 0x20) == lower; };
@@ -41,7 +36,7 @@ const CommandSpec* find_command(std::string_view name) {
   };
   static const auto slots = [&] {
     std::array<std::vector<const CommandSpec*>, 512> all;
-    for (const CommandSpec& spec : all_rows()) all.at(slot_of(spec.name)).push_back(&spec);
+    for (const CommandSpec& spec : commands()) all.at(slot_of(spec.name)).push_back(&spec);
     return all;
   }();
   for (const CommandSpec* spec : slots.at(slot_of(name))) {

@@ -1,16 +1,13 @@
 // These commands set and read deadlines.
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 
 #include "service/commands/command_groups.h"
 #include "service/commands/set_options.h"
 #include "service/commands/storing.h"
-#include "service/request/rows.h"
 #include "service/request/words.h"
 
 namespace steward::kv {
@@ -123,7 +120,7 @@ void run_time(const Keyspace& map, const Call& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kExpiryCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kExpiryCommands[] = {
   {"expire", -3, run_expire<kSeconds>, Feature::kExpiry, kOnKeys, {kWrite, kFast},
    one_key(kUpdates), kShortReply, Work::kPlain, kNoEvent,
    {"1.0.0", "O(log N)", "Sets a key's time to live in seconds"}},
@@ -163,11 +160,11 @@ constexpr auto kExpiryCommands = std::to_array<CommandSpec>({
   {"ttl", 2, run_ttl<kSeconds>, Feature::kExpiry, kOnKeys, {kReadOnly, kFast},
    one_key(kReads), kShortReply, Work::kPlain, kNoEvent,
    {"1.0.0", "O(log N)", "Returns a key's time to live in seconds"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> expiry_commands() { return row::kExpiryCommands; }
+CommandGroup expiry_commands() { return row::kExpiryCommands; }
 
 }  // namespace steward::kv

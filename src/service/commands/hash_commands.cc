@@ -1,13 +1,10 @@
 // These commands set the fields of a hash.
 
-#include <array>
-#include <span>
 #include <string>
 
 #include "service/commands/command_groups.h"
 #include "service/commands/handlers.h"
 #include "service/request/long_float.h"
-#include "service/request/rows.h"
 
 namespace steward::kv {
 namespace {
@@ -78,7 +75,7 @@ void run_hincrbyfloat(CollectionCall& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kHashCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kHashCommands[] = {
   {"hincrby", 4, run_hincrby, Feature::kCollections, kOnHashes, {kWrite, kDenyOom, kFast},
    members(kReadsAndUpdates, Members::kOne, Effect::kUpdates), kLongReply, Work::kDescents,
    event("hincrby"),
@@ -98,11 +95,11 @@ constexpr auto kHashCommands = std::to_array<CommandSpec>({
   {"hsetnx", 4, run_hsetnx, Feature::kCollections, kOnHashes, {kWrite, kDenyOom, kFast},
    members(kInserts, Members::kOne, Effect::kUpdates), kShortReply, Work::kDescents, event("hset"),
    {"2.0.0", "O(log N)", "Sets a field if it is missing"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> hash_commands() { return row::kHashCommands; }
+CommandGroup hash_commands() { return row::kHashCommands; }
 
 }  // namespace steward::kv

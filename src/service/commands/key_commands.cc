@@ -1,15 +1,12 @@
 // These commands count, watch, move, copy and delete keys, whatever their values are.
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-#include <span>
 #include <string>
 
 #include "service/commands/command_groups.h"
 #include "service/commands/handlers.h"
 #include "service/commands/storing.h"
-#include "service/request/rows.h"
 #include "service/request/watch.h"
 #include "service/request/words.h"
 
@@ -146,7 +143,7 @@ constexpr Use kCopiesFrom{Effect::kReads, {.read = true}, kReadsAndUpdates.shown
 constexpr Use kCopiesTo{Effect::kUpdates, {.write = true}, kReadsAndUpdates.shown};
 
 // clang-format off
-constexpr auto kKeyCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kKeyCommands[] = {
   {"copy", -3, run_copy, Feature::kMoreKeyCommands, kOnKeys, {kWrite, kDenyOom},
    two_keys(kCopiesFrom, kCopiesTo), kShortReply, Work::kMetered, kCopyEvent,
    {"6.2.0", "O(N) in the length of the value", "Copies a value and its deadline to another key"}},
@@ -184,11 +181,11 @@ constexpr auto kKeyCommands = std::to_array<CommandSpec>({
    {kNoScript, kLoading, kStale, kFast, kAllowBusy}, many_keys(kInspects, Target::kVersionsOfKeys),
    reply_per_argument(8), Work::kPlain, kNoEvent,
    {"2.2.0", "O(M log N) for M keys", "Makes the next EXEC depend on these keys"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> key_commands() { return row::kKeyCommands; }
+CommandGroup key_commands() { return row::kKeyCommands; }
 
 }  // namespace steward::kv

@@ -1,14 +1,11 @@
 // The commands on lists, except for those that pop.
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
-#include <span>
 #include <vector>
 
 #include "service/commands/command_groups.h"
 #include "service/commands/handlers.h"
-#include "service/request/rows.h"
 
 namespace steward::kv {
 namespace {
@@ -154,7 +151,7 @@ void run_lpos(CollectionCall& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kListCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kListCommands[] = {
   {"lindex", 3, run_lindex, Feature::kCollections, kOnLists, {kReadOnly},
    one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
    {"1.0.0", "O(log N)", "Returns the element at an index"}},
@@ -188,11 +185,11 @@ constexpr auto kListCommands = std::to_array<CommandSpec>({
   {"rpushx", -3, run_pushx<End::kUpper>, Feature::kCollections, kOnLists, {kWrite, kDenyOom, kFast},
    one_key(kInserts), kShortReply, Work::kDescents, event("rpush"),
    {"2.2.0", "O(M log N) for M members", "Adds elements at the tail of a list that exists"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> list_commands() { return row::kListCommands; }
+CommandGroup list_commands() { return row::kListCommands; }
 
 }  // namespace steward::kv

@@ -1,11 +1,9 @@
 // These commands look up, list, draw, add and remove members, most of them for several types.
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <limits>
 #include <set>
-#include <span>
 #include <string>
 #include <utility>
 
@@ -13,7 +11,6 @@
 #include "service/commands/command_groups.h"
 #include "service/commands/handlers.h"
 #include "service/request/glob.h"
-#include "service/request/rows.h"
 #include "service/request/scan_options.h"
 #include "service/request/scores.h"
 
@@ -235,7 +232,7 @@ void run_copy_collection(CollectionCall& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kMemberCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kMemberCommands[] = {
   {"hdel", -3, run_remove, Feature::kCollections, kOnHashes, {kWrite, kFast},
    members(kRemovesFrom, Members::kAll, Effect::kDeletes), kShortReply, Work::kDescents,
    event("hdel"),
@@ -324,11 +321,11 @@ constexpr auto kMemberCommands = std::to_array<CommandSpec>({
   {"zscore", 3, run_lookup<tell_value>, Feature::kCollections, kOnSortedSets, {kReadOnly, kFast},
    members(kReads, Members::kOne, Effect::kReads), kLongReply, Work::kDescents, kNoEvent,
    {"1.2.0", "O(log N)", "Returns the score of a member"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> member_commands() { return row::kMemberCommands; }
+CommandGroup member_commands() { return row::kMemberCommands; }
 
 }  // namespace steward::kv

@@ -1,9 +1,7 @@
 // These commands publish messages, and tell who subscribes. Gateways turn SUBSCRIBE and its
 // relatives into registrations (docs/protocols/messages.md).
 
-#include <array>
 #include <cstdint>
-#include <span>
 #include <string>
 
 #include "service/commands/call.h"
@@ -13,7 +11,6 @@
 #include "service/messages/topic_limits.h"
 #include "service/request/glob.h"
 #include "service/request/reply.h"
-#include "service/request/rows.h"
 #include "service/request/words.h"
 
 namespace steward::kv {
@@ -115,7 +112,7 @@ void run_notify(Keyspace& /*map*/, const Call& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kMessageCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kMessageCommands[] = {
   {kNotifyCommand, 2, run_notify, Feature::kMessageLog, kOnServer, {kAdmin, kNoScript},
    on(Target::kNoData), kShortReply, Work::kPlain, kNoEvent,
    {"2.8.0", "O(1)", "Chooses the keyspace notifications"},
@@ -129,11 +126,11 @@ constexpr auto kMessageCommands = std::to_array<CommandSpec>({
    {"2.8.0", "O(N) in the number of channels or patterns",
     "Lists channels, or counts subscribers and patterns"},
    {.subcommands = "channels help numpat numsub"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> message_commands() { return row::kMessageCommands; }
+CommandGroup message_commands() { return row::kMessageCommands; }
 
 }  // namespace steward::kv

@@ -2,13 +2,10 @@
 // attempt, and leave the waiting to the gateway.
 
 #include <algorithm>
-#include <array>
-#include <span>
 #include <utility>
 
 #include "service/commands/command_groups.h"
 #include "service/commands/handlers.h"
-#include "service/request/rows.h"
 
 namespace steward::kv {
 namespace {
@@ -115,7 +112,7 @@ void run_lmove(CollectionCall& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kPopCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kPopCommands[] = {
   {"blmove", 6, run_lmove, Feature::kCollections, kOnLists,
    {kWrite, kDenyOom, kNoScript, kBlocking}, two_keys(kPops, kInserts), kLongReply, Work::kDescents,
    kHandlersEvent,
@@ -168,11 +165,11 @@ constexpr auto kPopCommands = std::to_array<CommandSpec>({
   {"zpopmin", -2, run_sorted_pop, Feature::kCollections, kOnSortedSets, {kWrite, kFast},
    one_key(pops(End::kLower)), kLongReply, Work::kDescents, kHandlersEvent,
    {"5.0.0", "O(M log N) for M members", "Takes the lowest members"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> pop_commands() { return row::kPopCommands; }
+CommandGroup pop_commands() { return row::kPopCommands; }
 
 }  // namespace steward::kv

@@ -2,7 +2,6 @@
 // (docs/protocols/time-and-scripts.md).
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <set>
 #include <span>
@@ -21,7 +20,6 @@
 #include "service/commands/storing.h"
 #include "service/messages/publisher.h"
 #include "service/request/request_limits.h"
-#include "service/request/rows.h"
 #include "service/request/unsupported.h"
 #include "service/script/lua_hooks.h"
 
@@ -329,7 +327,7 @@ namespace row {
 constexpr Keys kDeclaredKeys = keys_counted_at(2, kReadsAndUpdates, Target::kKeysOfScript);
 
 // clang-format off
-constexpr auto kScriptCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kScriptCommands[] = {
   {"eval", -3, run_eval<ScriptBy::kSource>, Feature::kScripts, kOnScripts,
    {kNoScript, kStale, kSkipMonitor, kNoMandatoryKeys}, kDeclaredKeys, kLongReply, Work::kMetered,
    kNoEvent,
@@ -343,11 +341,11 @@ constexpr auto kScriptCommands = std::to_array<CommandSpec>({
    on(Target::kNoData), reply_per_argument(384), Work::kMetered, kNoEvent,
    {"2.6.0", "Depends on the script", "Loads scripts, looks for them, or forgets them"},
    {.subcommands = "exists flush kill load"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> script_commands() { return row::kScriptCommands; }
+CommandGroup script_commands() { return row::kScriptCommands; }
 
 }  // namespace steward::kv

@@ -1,11 +1,9 @@
 // SCAN and KEYS search for the keys that match a pattern.
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 
@@ -15,7 +13,6 @@
 #include "service/request/glob.h"
 #include "service/request/reply.h"
 #include "service/request/request_limits.h"
-#include "service/request/rows.h"
 #include "service/request/scan_options.h"
 #include "wire/limits.h"
 
@@ -202,7 +199,7 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kSearchCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kSearchCommands[] = {
   {"keys", 2, run_keys, kInEveryVersion, kOnKeys + Category::kDangerous, {kReadOnly},
    on(Target::kAllKeys), kLongReply, Work::kSearchOfAllKeys, kNoEvent,
    {"1.0.0", "O(N) in the number of keys", "Returns every key that matches a pattern"},
@@ -211,11 +208,11 @@ constexpr auto kSearchCommands = std::to_array<CommandSpec>({
    on(Target::kAllKeys), kLongReply, Work::kSearchOfSomeKeys, kNoEvent,
    {"2.8.0", "O(N) for a whole iteration", "Returns the keys, a part with each call"},
    {.refine = refine_scan}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> search_commands() { return row::kSearchCommands; }
+CommandGroup search_commands() { return row::kSearchCommands; }
 
 }  // namespace steward::kv

@@ -1,15 +1,12 @@
 // These commands set the scores of a sorted set, and work on its ranks and ranges.
 
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <span>
 #include <utility>
 #include <vector>
 
 #include "service/commands/command_groups.h"
 #include "service/commands/handlers.h"
-#include "service/request/rows.h"
 #include "service/request/scores.h"
 #include "service/request/words.h"
 
@@ -255,7 +252,7 @@ void run_fixed_range(CollectionCall& call, Value& reply) {
 namespace row {
 
 // clang-format off
-constexpr auto kSortedSetCommands = std::to_array<CommandSpec>({
+constexpr CommandSpec kSortedSetCommands[] = {
   {"zadd", -4, run_zadd, Feature::kCollections, kOnSortedSets, {kWrite, kDenyOom, kFast},
    members(kUpdates, Members::kAfterScores, Effect::kOverwrites), kShortReply, Work::kDescents,
    kHandlersEvent,
@@ -308,11 +305,11 @@ constexpr auto kSortedSetCommands = std::to_array<CommandSpec>({
   {"zrevrank", 3, run_zrank<End::kUpper>, Feature::kCollections, kOnSortedSets, {kReadOnly, kFast},
    one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
    {"2.0.0", "O(log N)", "Counts the members above a member"}},
-});
+};
 // clang-format on
 
 }  // namespace row
 
-std::span<const CommandSpec> sorted_set_commands() { return row::kSortedSetCommands; }
+CommandGroup sorted_set_commands() { return row::kSortedSetCommands; }
 
 }  // namespace steward::kv
