@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "common/check.h"
-#include "service/audit/conversion.h"
+#include "common/probe.h"
+#include "crypto/sha256.h"
 #include "service/audit/execution_trace.h"
 #include "service/audit/named_reads.h"
 #include "service/audit/order_words.h"
@@ -68,6 +69,23 @@ Bytes encode(const Response& response, Plain plain = Plain::kNo) {
   Bytes out = plain == Plain::kNo ? response.SerializeAsString() : response.service();
   STEWARD_CHECK(out.size() <= limits::kMaxResultBytes);
   return out;
+}
+
+// A graph begins with a whole segment, whatever the size of its segments is.
+std::uint64_t first_number_after(std::uint64_t end) {
+  constexpr std::uint64_t kLargest = std::uint64_t{1} << accountability::Graph::kMaxSegmentBits;
+  return (end + kLargest - 1) / kLargest * kLargest;
+}
+
+Bytes head_of_new_graph(std::uint64_t start, std::uint32_t epoch) {
+  Head head;
+  head.set_end(start);
+  head.set_horizon(start);
+  head.set_base(start);
+  head.set_chain(crypto::Digest().str());
+  head.set_start_epoch(epoch);
+  head.set_start(start);
+  return head.SerializeAsString();
 }
 
 }  // namespace
@@ -465,8 +483,24 @@ void AuditedService::move_to_records(std::uint64_t bytes) {
 
 // --- as pages
 
-std::optional<Converted> AuditedService::convert(const ReadPages& read) const {
-  return with_graph(read, options_.epoch);
+// It starts the graph (docs/protocols/graph.md#starting-and-stopping). No record is read or
+// written, so the time does not depend on the number of keys.
+std::optional<BuiltInService::Converted> AuditedService::convert(const ReadPages& read) const {
+  if (!read(kHead, kHead + 1).empty()) return std::nullopt;
+  probe<"graph started in a running cluster">();
+  Converted out{read(0, kWriters), {}};
+  for (auto& [key, content] : read(0, kWriters)) {
+    if (kv::KvStore::is_page_of_data(key)) out.pages.emplace(kBase + key, std::move(content));
+  }
+  for (std::size_t own = 0; own < kRecordsOfStore; ++own) {
+    out.records.emplace(records_of_live(own), own);
+    if (kv::KvStore::are_records_of_data(own)) out.records.emplace(records_of_base(own), own);
+  }
+  const auto last = read(kEndOfLastGraph, kEndOfLastGraph + 1);
+  if (!last.empty()) probe<"graph started after an earlier one">();
+  const std::uint64_t start = last.empty() ? 0 : first_number_after(read_u64(last.at(0), 0));
+  out.pages.emplace(kHead, head_of_new_graph(start, options_.epoch));
+  return out;
 }
 
 // Visits all that has pages, with the range of their keys, until a visit returns false.

@@ -2,7 +2,8 @@
 
 #include <utility>
 
-#include "service/audit/conversion.h"
+#include "common/check.h"
+#include "common/probe.h"
 #include "service/audit/request_form.h"
 #include "service/audit/state_layout.h"
 
@@ -85,8 +86,20 @@ void StoreWithoutGraph::continue_after_restore(BytesView lasting, RulesOf kept) 
   KvStore::continue_after_restore(lasting.substr(sizeof(std::uint64_t)), kept);
 }
 
-std::optional<Converted> StoreWithoutGraph::convert(const ReadPages& read) const {
-  return without_graph(read);
+// The values keep their tags. The page with the end tells a later graph which tags are not its own.
+std::optional<BuiltInService::Converted> StoreWithoutGraph::convert(const ReadPages& read) const {
+  const auto encoded = read(kHead, kHead + 1);
+  if (encoded.empty()) return std::nullopt;
+  probe<"graph stopped in a running cluster">();
+  Head head;
+  const bool is_parsed = head.ParseFromString(encoded.at(0));
+  STEWARD_CHECK(is_parsed);
+  Converted out{read(0, kWriters), {}};
+  for (std::size_t own = 0; own < kRecordsOfStore; ++own) {
+    out.records.emplace(own, records_of_live(own));
+  }
+  if (head.end() > 0) append_u64(out.pages[kEndOfLastGraph], head.end());
+  return out;
 }
 
 }  // namespace steward::audit

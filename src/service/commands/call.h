@@ -1,4 +1,4 @@
-// What a handler is given, and how it reports that it has met a limit.
+// What a handler is given, how it is run, and how it reports that it has met a limit.
 #pragma once
 
 #include <cstddef>
@@ -54,8 +54,22 @@ struct Call {
   mutable std::optional<Limit> limit_met = {};  // It is the outcome, beside the reply.
 };
 
-// These run the handler of a command that reads or writes. A call serves only once.
-void run_read(const Keyspace& map, const Call& call, Value& reply);
+// A key is overdue if the request's own time has reached its deadline, but agreed time has not
+// passed it (docs/protocols/time-and-scripts.md#the-senders-time).
+inline bool heeds_own_time(const Request& request, Rules rules) {
+  return request.heeds_own_time() && rules.has(Feature::kOwnTime);
+}
+
+// Returns 0 if the request does not heed its own time or no key is overdue, so that its commands
+// then pay nothing. No command makes a key overdue, so the answer holds for the whole request.
+UnixMs own_time_of(const Keyspace& map, const Request& request, Rules rules);
+
+// Both return the latest deadline among the overdue keys that the command meets, or 0. The first
+// runs a read for which those keys are missing. The second does not run its write.
+UnixMs read_at_own_time(const Keyspace& map, const Call& call, Value& reply);
+UnixMs awaited_by_write(const Keyspace& map, const Call& call);
+
+// Runs the handler of a command that writes. A call serves only once, also for a read.
 void run_write(Keyspace& map, const Call& call, Value& reply);
 
 }  // namespace steward::kv

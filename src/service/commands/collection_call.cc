@@ -1,5 +1,6 @@
 #include "service/commands/collection_call.h"
 
+#include <algorithm>
 #include <limits>
 
 #include "common/split_mix.h"
@@ -239,6 +240,29 @@ void CollectionCall::set_score(Value& part, double score) {
   charge(2 * kPricePerReplyPart);
   part.set_real(format_score(score));
   reply_bytes_ += 2 + part.real().size();
+}
+
+void CollectionCall::set_value_of(Value& part, const Member& member) {
+  if (spec_.type == KeyType::kSortedSet) return set_score(part, member.score());
+  set_bulk(part, member.value());
+}
+
+Ranks ranks_between(std::int64_t start, std::int64_t stop, std::uint64_t size) {
+  const auto length = static_cast<std::int64_t>(size);
+  start = start < 0 ? std::max<std::int64_t>(start + length, 0) : start;
+  stop = stop < 0 ? stop + length : std::min(stop, length - 1);
+  if (start > stop) return {};
+  return {static_cast<std::uint64_t>(start), static_cast<std::uint64_t>(stop - start + 1)};
+}
+
+void add_members(CollectionCall& call, const Collection& collection, Ranks ranks, Parts parts,
+                 Values& out) {
+  if (!call.goes_on()) return;
+  collection.walk(ranks, [&](const Member& member) {
+    if (parts != Parts::kValues) call.set_bulk(*out.add_values(), member.name());
+    if (parts != Parts::kNames) call.set_value_of(*out.add_values(), member);
+    return call.goes_on();
+  });
 }
 
 }  // namespace steward::kv

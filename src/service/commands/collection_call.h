@@ -68,6 +68,7 @@ class CollectionCall {
 
   void set_bulk(Value& part, BytesView text);
   void set_score(Value& part, double score);
+  void set_value_of(Value& part, const Member& member);  // In a sorted set, that is its score.
 
  private:
   struct OpenKey {
@@ -99,5 +100,16 @@ class CollectionCall {
   std::optional<Limit> limit_;
   std::size_t reply_bytes_ = 0;  // a lower bound
 };
+
+inline void set_count(Value& reply, std::uint64_t count) {
+  set_integer(reply, static_cast<std::int64_t>(count));
+}
+
+// Both ends are included, and negative ones count from the end.
+Ranks ranks_between(std::int64_t start, std::int64_t stop, std::uint64_t size);
+
+enum class Parts : std::uint8_t { kNames, kValues, kBoth };
+void add_members(CollectionCall& call, const Collection& collection, Ranks ranks, Parts parts,
+                 Values& out);
 
 }  // namespace steward::kv

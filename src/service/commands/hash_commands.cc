@@ -2,8 +2,8 @@
 
 #include <string>
 
+#include "service/commands/collection_call.h"
 #include "service/commands/command_groups.h"
-#include "service/commands/handlers.h"
 #include "service/request/long_float.h"
 
 namespace steward::kv {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "service/commands/collection_call.h"
 #include "service/commands/command_groups.h"
-#include "service/commands/handlers.h"
 #include "service/commands/storing.h"
 #include "service/request/watch.h"
 #include "service/request/words.h"
@@ -97,6 +97,13 @@ void run_rename(Keyspace& map, const Call& call, Value& reply) {
     map.erase(key_of(call), OldNodes::kKeep);
   }
   only_new ? set_integer(reply, 1) : set_ok(reply);
+}
+
+void run_copy_collection(CollectionCall& call, Value& reply) {
+  const Collection& source = call.open(1, call.type_of(1).value());
+  call.replace(2, source.type()).copy_from(source);
+  call.changed(2, {});
+  set_count(reply, 1);
 }
 
 void run_copy(Keyspace& map, const Call& call, Value& reply) {

@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <vector>
 
+#include "service/commands/collection_call.h"
 #include "service/commands/command_groups.h"
-#include "service/commands/handlers.h"
 
 namespace steward::kv {
 namespace {

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "common/split_mix.h"
+#include "service/commands/collection_call.h"
 #include "service/commands/command_groups.h"
-#include "service/commands/handlers.h"
 #include "service/request/glob.h"
 #include "service/request/scan_options.h"
 #include "service/request/scores.h"
@@ -21,11 +21,6 @@ namespace {
 constexpr std::uint64_t kScannedAtOnce = 128;
 constexpr std::uint64_t kMostScanned = 4096;
 
-void set_value_of(CollectionCall& call, const Member& member, Value& part) {
-  if (call.spec().type == KeyType::kSortedSet) return call.set_score(part, member.score());
-  call.set_bulk(part, member.value());
-}
-
 void tell_length(CollectionCall& /*call*/, const std::optional<Member>& member, Value& part) {
   set_count(part, member ? member->value_length() : 0);
 }
@@ -35,7 +30,7 @@ void tell_presence(CollectionCall& /*call*/, const std::optional<Member>& member
 }
 
 void tell_value(CollectionCall& call, const std::optional<Member>& member, Value& part) {
-  member ? set_value_of(call, *member, part) : set_null(part);
+  member ? call.set_value_of(part, *member) : set_null(part);
 }
 
 // Floyd's algorithm draws each subset of this size equally often.
@@ -203,31 +198,6 @@ void run_spop(CollectionCall& call, Value& reply) {
 }
 
 }  // namespace
-
-Ranks ranks_between(std::int64_t start, std::int64_t stop, std::uint64_t size) {
-  const auto length = static_cast<std::int64_t>(size);
-  start = start < 0 ? std::max<std::int64_t>(start + length, 0) : start;
-  stop = stop < 0 ? stop + length : std::min(stop, length - 1);
-  if (start > stop) return {};
-  return {static_cast<std::uint64_t>(start), static_cast<std::uint64_t>(stop - start + 1)};
-}
-
-void add_members(CollectionCall& call, const Collection& collection, Ranks ranks, Parts parts,
-                 Values& out) {
-  if (!call.goes_on()) return;
-  collection.walk(ranks, [&](const Member& member) {
-    if (parts != Parts::kValues) call.set_bulk(*out.add_values(), member.name());
-    if (parts != Parts::kNames) set_value_of(call, member, *out.add_values());
-    return call.goes_on();
-  });
-}
-
-void run_copy_collection(CollectionCall& call, Value& reply) {
-  const Collection& source = call.open(1, call.type_of(1).value());
-  call.replace(2, source.type()).copy_from(source);
-  call.changed(2, {});
-  set_count(reply, 1);
-}
 
 namespace row {
 

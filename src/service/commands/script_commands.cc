@@ -14,7 +14,6 @@
 #include "service/access/refusals.h"
 #include "service/commands/command_groups.h"
 #include "service/commands/command_table.h"
-#include "service/commands/own_time.h"
 #include "service/commands/request_trace.h"
 #include "service/commands/script_store.h"
 #include "service/commands/storing.h"

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "service/commands/collection_call.h"
 #include "service/commands/command_groups.h"
-#include "service/commands/handlers.h"
 #include "service/request/scores.h"
 #include "service/request/words.h"
 

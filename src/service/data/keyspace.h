@@ -8,7 +8,7 @@
 #include "service/data/legacy/paged_map.h"
 #include "service/data/node_store.h"
 #include "service/data/store_part.h"
-#include "service/data/write_observer.h"
+#include "service/request/key_type.h"
 #include "steward/records.h"
 
 namespace steward::kv {
@@ -16,6 +16,28 @@ namespace steward::kv {
 // What becomes of the nodes of a collection whose head is replaced or erased. They are kept if the
 // caller has passed them on to another head, or has freed them.
 enum class OldNodes : std::uint8_t { kDiscard, kKeep };
+
+enum class Write : std::uint8_t {
+  kBeforeStore,  // It precedes each of the next three.
+  kPut,
+  kAppend,
+  kPutCollection,
+  kErase,
+  kExpire,  // An expired key is about to be removed.
+  kSetDeadline,
+  kDropDeadline,
+  kClear,
+};
+
+// A Keyspace tells its observer of each change, so that no command can make one unnoticed.
+class WriteObserver {
+ public:
+  virtual ~WriteObserver() = default;
+  // kPut has the value. kPutCollection has the name of the type, if the key did not have it before.
+  virtual void on_write(Write write, BytesView key, BytesView value) = 0;
+  // A command on a collection names its keyspace notification itself.
+  virtual void on_event(BytesView key, KeyType type, std::string_view event) = 0;
+};
 
 class Keyspace {
  public:

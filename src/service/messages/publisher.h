@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "service/data/keyspace.h"
-#include "service/data/write_observer.h"
 #include "service/messages/broker.h"
 #include "service/request/command_spec.h"
 

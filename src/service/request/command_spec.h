@@ -10,7 +10,6 @@
 #include <variant>
 
 #include "common/features.h"
-#include "service/request/enum_set.h"
 #include "service/request/key_type.h"
 #include "service/request/kv.pb.h"
 
@@ -20,6 +19,22 @@ struct Call;
 class CollectionCall;
 class Keyspace;
 struct RequestTrace;
+
+// A set of the values of an enumeration that has at most 32, numbered from 0.
+template <class Enum>
+class EnumSet {
+ public:
+  template <std::same_as<Enum>... Members>
+  constexpr EnumSet(Members... members) : bits_((0U | ... | bit_of(members))) {}
+
+  constexpr bool has(Enum member) const { return (bits_ & bit_of(member)) != 0; }
+  constexpr void add(Enum member) { bits_ |= bit_of(member); }
+
+ private:
+  static constexpr std::uint32_t bit_of(Enum member) { return 1U << static_cast<unsigned>(member); }
+
+  std::uint32_t bits_;
+};
 
 // The flags and the categories are those of Redis 7.0, in the order in which it shows them.
 // clang-format off

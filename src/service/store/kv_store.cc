@@ -6,7 +6,6 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "service/access/refusals.h"
-#include "service/commands/own_time.h"
 #include "service/messages/publisher.h"
 #include "service/request/reply.h"
 #include "service/store/admin_commands.h"

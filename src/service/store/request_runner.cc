@@ -9,7 +9,6 @@
 
 #include "common/probe.h"
 #include "service/access/refusals.h"
-#include "service/commands/own_time.h"
 #include "service/commands/request_trace.h"
 #include "service/request/reply.h"
 #include "service/request/watch.h"
