@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/byte_reader.h"
 #include "common/split_mix.h"
 
 namespace steward::audit {
@@ -13,14 +14,9 @@ constexpr std::size_t kPagesKeptRead = 6;  // one for each who reads the log at 
 
 // Whether `page` is records and nothing else.
 bool is_whole(BytesView page) {
-  if (page.empty()) return false;
-  while (!page.empty()) {
-    if (page.size() < kLengthBytes) return false;
-    const std::size_t size = read_u32(page, 0);
-    if (size > page.size() - kLengthBytes) return false;
-    page.remove_prefix(kLengthBytes + size);
-  }
-  return true;
+  ByteReader reader(page);
+  while (reader.ok() && !reader.at_end()) reader.framed();
+  return !page.empty() && reader.ok();
 }
 
 }  // namespace

@@ -344,24 +344,16 @@ void Keyspace::mark_all_changed() {
 }
 
 bool Keyspace::load(const std::map<PageKey, Bytes>& pages) {
-  limit_ = 0;
-  limit_changed_ = false;
-  const auto counters = pages.find(kCountersPage);
-  if (!buckets_.load(pages) ||
-      !load_counters(counters == pages.end() ? std::optional<BytesView>() : counters->second)) {
-    return false;
-  }
-  return !pages.contains(kLimitPage) || load_limit(pages.at(kLimitPage));
+  const auto page = [&pages](PageKey key) {
+    return pages.contains(key) ? std::optional<BytesView>(pages.at(key)) : std::nullopt;
+  };
+  return buckets_.load(pages) && load_counters(page(kCountersPage)) && load_limit(page(kLimitPage));
 }
 
 bool Keyspace::load_changes(const PageChanges& pages) {
   if (!buckets_.load_changes(pages)) return false;
   if (pages.contains(kCountersPage) && !load_counters(pages.at(kCountersPage))) return false;
-  const auto limit = pages.find(kLimitPage);
-  if (limit == pages.end()) return true;
-  limit_ = 0;
-  limit_changed_ = false;
-  return !limit->second || load_limit(*limit->second);
+  return !pages.contains(kLimitPage) || load_limit(pages.at(kLimitPage));
 }
 
 bool Keyspace::load_counters(std::optional<BytesView> encoded) {
@@ -381,9 +373,10 @@ bool Keyspace::load_counters(std::optional<BytesView> encoded) {
   return true;
 }
 
-bool Keyspace::load_limit(BytesView encoded) {
-  limit_ = encoded.size() == sizeof limit_ ? read_u64(encoded, 0) : 0;
-  return limit_ != 0;
+bool Keyspace::load_limit(std::optional<BytesView> encoded) {
+  limit_ = encoded && encoded->size() == sizeof limit_ ? read_u64(*encoded, 0) : 0;
+  limit_changed_ = false;
+  return !encoded || limit_ != 0;
 }
 
 }  // namespace steward::kv

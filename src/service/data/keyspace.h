@@ -197,7 +197,7 @@ class Keyspace {
   void tell(Write write, BytesView key, BytesView value = {}) const {
     if (observer_ != nullptr) observer_->on_write(write, key, value);
   }
-  bool load_limit(BytesView encoded);
+  bool load_limit(std::optional<BytesView> encoded);
   bool load_counters(std::optional<BytesView> encoded);
 
   HashKey first_key_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "common/byte_reader.h"
 #include "common/check.h"
 #include "common/probe.h"
 
@@ -44,8 +45,7 @@ std::optional<Bytes> SenderTimes::page() const {
   Bytes page;
   for (const auto& [client, entries] : by_client_) {
     for (const Entry& entry : entries) {
-      append_u32(page, static_cast<std::uint32_t>(client.size()));
-      page += client;
+      append_framed(page, client);
       append_u64(page, entry.sender);
       append_u64(page, entry.time);
     }
@@ -54,18 +54,13 @@ std::optional<Bytes> SenderTimes::page() const {
 }
 
 bool SenderTimes::load_page(std::optional<BytesView> page) {
-  constexpr std::size_t kLengthBytes = 4;
-  constexpr std::size_t kNumberBytes = 8;
   *this = {};
   if (page && page->empty()) return false;
-  for (BytesView rest = page.value_or(""); !rest.empty(); ++size_) {
-    if (rest.size() < kLengthBytes || size_ == kMaxSenders) return false;
-    const std::size_t length = read_u32(rest, 0);
-    rest.remove_prefix(kLengthBytes);
-    if (rest.size() < length + 2 * kNumberBytes) return false;
-    by_client_[Bytes(rest.substr(0, length))].push_back(
-        {read_u64(rest, length), read_u64(rest, length + kNumberBytes)});
-    rest.remove_prefix(length + 2 * kNumberBytes);
+  for (ByteReader reader(page.value_or("")); !reader.at_end(); ++size_) {
+    const BytesView client = reader.framed();
+    const Entry entry{.sender = reader.u64(), .time = reader.u64()};
+    if (!reader.ok() || size_ == kMaxSenders) return false;
+    by_client_[Bytes(client)].push_back(entry);
   }
   return true;
 }

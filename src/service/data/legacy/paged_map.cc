@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "common/byte_reader.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -11,16 +12,6 @@ constexpr std::size_t kLengthBytes = 4;
 
 std::size_t entry_bytes(std::size_t key_size, std::size_t value_size) {
   return 2 * kLengthBytes + key_size + value_size;
-}
-
-// Takes one framed field of at most `max` bytes off the front of `in`.
-std::optional<BytesView> take_framed(BytesView& in, std::size_t max) {
-  if (in.size() < kLengthBytes) return std::nullopt;
-  const std::size_t size = read_u32(in, 0);
-  if (size > max || size > in.size() - kLengthBytes) return std::nullopt;
-  const BytesView field = in.substr(kLengthBytes, size);
-  in.remove_prefix(kLengthBytes + size);
-  return field;
 }
 
 }  // namespace
@@ -61,8 +52,8 @@ bool PagedMap::append(BytesView key, BytesView suffix) {
     return put({&pair, 1});
   }
   if (bucket.bytes + suffix.size() > kMaxPageBytes) return false;
-  if (transaction_) {
-    transaction_->undo.emplace_back([name = Bytes(key), size = it->second.size()](PagedMap& map) {
+  if (undo_) {
+    undo_->emplace_back([name = Bytes(key), size = it->second.size()](PagedMap& map) {
       std::optional<Bytes> value = map.exchange(name, std::nullopt);
       value->resize(size);
       if (value->capacity() > 2 * size) value->shrink_to_fit();
@@ -125,11 +116,10 @@ PagedMap::Bucket PagedMap::exchange_bucket(PageKey page, Bucket bucket) {
 bool PagedMap::change(BytesView key, std::optional<Bytes> value) {
   std::optional<Bytes> old = exchange(key, std::move(value));
   const bool present = old.has_value();
-  if (transaction_) {
-    transaction_->undo.emplace_back(
-        [name = Bytes(key), kept = std::move(old)](PagedMap& map) mutable {
-          map.exchange(name, std::move(kept));
-        });
+  if (undo_) {
+    undo_->emplace_back([name = Bytes(key), kept = std::move(old)](PagedMap& map) mutable {
+      map.exchange(name, std::move(kept));
+    });
   }
   return present;
 }
@@ -141,8 +131,8 @@ void PagedMap::clear() {
     const PageKey page = *occupied_.begin();
     Bucket old = exchange_bucket(page, {});
     dirty_.insert(page);
-    if (!transaction_) continue;
-    transaction_->undo.emplace_back([page, kept = std::move(old)](PagedMap& map) mutable {
+    if (!undo_) continue;
+    undo_->emplace_back([page, kept = std::move(old)](PagedMap& map) mutable {
       map.exchange_bucket(page, std::move(kept));
     });
   }
@@ -157,9 +147,9 @@ PagedMap::Page PagedMap::take_first() {
 }
 
 void PagedMap::end_transaction(bool keep) {
-  const std::optional<Transaction> ended = std::exchange(transaction_, std::nullopt);
+  const auto ended = std::exchange(undo_, std::nullopt);
   if (keep) return;
-  for (auto step = ended->undo.rbegin(); step != ended->undo.rend(); ++step) (*step)(*this);
+  for (auto step = ended->rbegin(); step != ended->rend(); ++step) (*step)(*this);
 }
 
 void PagedMap::mark_all_changed() {
@@ -205,13 +195,13 @@ bool PagedMap::load_page(PageKey page, BytesView encoded) {
   if (encoded.empty() || encoded.size() > kMaxPageBytes) return false;
   Bucket bucket;
   bucket.bytes = encoded.size();
-  while (!encoded.empty()) {
-    const auto key = take_framed(encoded, limits::kMaxKeyBytes);
-    if (!key || page_of(*key) != page) return false;
-    const auto value = take_framed(encoded, limits::kMaxValueBytes);
-    if (!value) return false;
-    if (!bucket.entries.empty() && *key <= bucket.entries.rbegin()->first) return false;
-    bucket.entries.emplace_hint(bucket.entries.end(), *key, *value);
+  for (ByteReader reader(encoded); !reader.at_end();) {
+    const BytesView key = reader.framed();
+    const BytesView value = reader.framed();
+    if (!reader.ok() || key.size() > limits::kMaxKeyBytes || page_of(key) != page) return false;
+    if (value.size() > limits::kMaxValueBytes) return false;
+    if (!bucket.entries.empty() && key <= bucket.entries.rbegin()->first) return false;
+    bucket.entries.emplace_hint(bucket.entries.end(), key, value);
   }
   exchange_bucket(page, std::move(bucket));
   return true;

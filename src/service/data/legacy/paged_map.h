@@ -40,7 +40,7 @@ class PagedMap {
   std::uint64_t used_bytes() const { return used_; }  // of keys and values
   std::uint64_t encoded_bytes() const;
 
-  void begin_transaction() { transaction_ = Transaction(); }
+  void begin_transaction() { undo_.emplace(); }
   void end_transaction(bool keep);
 
   const Page& page(PageKey key) const { return pages_[key].entries; }
@@ -59,10 +59,6 @@ class PagedMap {
     std::size_t bytes = 0;  // of the encoding
   };
 
-  struct Transaction {
-    std::vector<std::function<void(PagedMap&)>> undo;  // old values are moved here, never copied
-  };
-
   PageKey page_of(BytesView key) const;
   std::optional<Bytes> exchange(BytesView key, std::optional<Bytes> value);
   Bucket exchange_bucket(PageKey page, Bucket bucket);
@@ -75,7 +71,8 @@ class PagedMap {
   std::set<PageKey> occupied_;
   std::uint64_t size_ = 0;
   std::uint64_t used_ = 0;
-  std::optional<Transaction> transaction_;
+  // It is present within a transaction. Old values are moved here, and never copied.
+  std::optional<std::vector<std::function<void(PagedMap&)>>> undo_;
 };
 
 }  // namespace steward::kv
