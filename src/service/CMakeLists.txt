@@ -4,7 +4,7 @@ steward_library(service
     audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
     audit/audited_service.cc audit/execution_trace.cc audit/history.cc
     audit/last_writers.cc audit/legacy/writer_buckets.cc audit/member_writers.cc
-    audit/named_reads.cc audit/order_words.cc audit/paged_log.cc audit/questions.cc
+    audit/paged_log.cc audit/questions.cc
     audit/regeneration.cc audit/request_form.cc audit/reserve.cc audit/store_without_graph.cc
     commands/algebra_commands.cc commands/call.cc commands/collection_call.cc
     commands/command_table.cc commands/expiry_commands.cc commands/hash_commands.cc

@@ -30,6 +30,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "accountability/classification.h"
@@ -61,6 +62,10 @@ struct Amendment {
 bool is_excluded(View view, Label label);
 
 bool is_user_name(BytesView name);  // others are never told apart
+
+// An order for the log, as it would be given to `steward graph`, with keys in hexadecimal. Servers
+// keep these words in their state: they change only with the rules.
+std::string in_words(const Order& order, Rules rules);
 
 class Account {
  public:

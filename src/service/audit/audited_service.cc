@@ -7,8 +7,6 @@
 #include "common/probe.h"
 #include "crypto/sha256.h"
 #include "service/audit/execution_trace.h"
-#include "service/audit/named_reads.h"
-#include "service/audit/order_words.h"
 #include "service/audit/questions.h"
 #include "service/audit/request_form.h"
 #include "service/audit/state_layout.h"
@@ -71,6 +69,22 @@ Bytes encode(const Response& response, Plain plain = Plain::kNo) {
   return out;
 }
 
+// Tells a reader on which updates it now depends. `read` is in ascending order. If there are too
+// many, it names the newest and summarises the rest.
+void name_reads(const std::vector<Node>& read, const Account& account, Response& response) {
+  if (!read.empty() && read.back() == LastWriters::kAnyUpdate) {
+    name_reads({read.begin(), read.end() - 1}, account, response);
+    return response.set_read_before(account.graph().end());
+  }
+  const std::size_t named = std::min(read.size(), std::size_t{limits::kMaxDependencies - 1});
+  for (std::size_t i = read.size() - named; i < read.size(); ++i) {
+    *response.add_read() = account.dependency(read[i]);
+  }
+  if (account.rules().has(Feature::kExposure) && named < read.size()) {
+    response.set_read_before(read[read.size() - named - 1] + 1);
+  }
+}
+
 // A graph begins with a whole segment, whatever the size of its segments is.
 std::uint64_t first_number_after(std::uint64_t end) {
   constexpr std::uint64_t kLargest = std::uint64_t{1} << accountability::Graph::kMaxSegmentBits;
@@ -111,14 +125,6 @@ void AuditedService::set_rules(std::uint32_t rules) {
 }
 
 // --- updates
-
-Bytes AuditedService::apply_from(const Author& author, BytesView payload) {
-  return run(author, payload, kv::Access::kReadWrite);
-}
-
-Bytes AuditedService::apply_read_only(const Author& author, BytesView payload) {
-  return run(author, payload, kv::Access::kReadOnly);
-}
 
 Bytes AuditedService::run(const Author& author, BytesView payload, kv::Access access) {
   const Plain plain = plain_form_of(payload, rules_);
@@ -390,7 +396,16 @@ void AuditedService::read(BytesView client, const Request& request, const State&
 
 void AuditedService::name_writers(const Touched& touched, const State& state,
                                   Response& response) const {
-  name_last_writers(touched, state, *account_, response);
+  const std::vector<Node> any = state.writers_of(touched.reads_any, *account_);
+  if (account_->rules().has(Feature::kAlternativeReads) && any.size() > 1 &&
+      any.size() <= accountability::kMaxCells) {
+    probe<"read names alternative writers">();
+    for (const Node writer : any) *response.add_read_any() = account_->dependency(writer);
+    name_reads(state.writers_of(touched.reads_beside, *account_), *account_, response);
+  } else {
+    name_reads(state.writers_of(touched.reads, *account_, touched.members), *account_, response);
+  }
+  if (touched.reads_all) response.add_read()->set_records(true);
   // A regenerated state may hold what an adoption has left out, like one from before it.
   if (&state == &live_) response.set_adoptions(account_->adoptions());
 }

@@ -37,8 +37,12 @@ class AuditedService final : public StateMachine, public ReadOnlyClients, public
   void set_rules(std::uint32_t rules) override;
   void begin_batch() override { store().begin_batch(); }
   void adopt_hash_key(BytesView key) override;
-  Bytes apply_from(const Author& author, BytesView payload) override;
-  Bytes apply_read_only(const Author& author, BytesView payload) override;
+  Bytes apply_from(const Author& author, BytesView payload) override {
+    return run(author, payload, kv::Access::kReadWrite);
+  }
+  Bytes apply_read_only(const Author& author, BytesView payload) override {
+    return run(author, payload, kv::Access::kReadOnly);
+  }
   Bytes query(BytesView payload) const override { return query_from({}, payload); }
   Bytes query_from(BytesView client, BytesView payload) const override;
   void predict_reads(BytesView payload, const Visit& visit) override;

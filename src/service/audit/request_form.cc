@@ -42,8 +42,7 @@ Form form_of(BytesView payload, Rules rules) {
 }  // namespace
 
 std::optional<Request> parse_wrapped(BytesView payload, Rules rules) {
-  const Form form = form_of(payload, rules);
-  if (form != Form::kWrapped) return std::nullopt;
+  if (form_of(payload, rules) != Form::kWrapped) return std::nullopt;
   Request request;
   if (!request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
     return std::nullopt;
@@ -53,8 +52,7 @@ std::optional<Request> parse_wrapped(BytesView payload, Rules rules) {
 }
 
 Plain plain_form_of(BytesView payload, Rules rules) {
-  const Form form = form_of(payload, rules);
-  if (form != Form::kPlain) return Plain::kNo;
+  if (form_of(payload, rules) != Form::kPlain) return Plain::kNo;
   kv::Request request;
   if (!request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) return Plain::kNo;
   return request.can_track() ? Plain::kCanTrack : Plain::kUntracked;

@@ -5,15 +5,9 @@
 
 namespace steward::kv {
 
-void set_ok(Value& reply) { reply.set_simple("OK"); }
-
 void set_error(Value& reply, std::string_view message) {
   reply.set_error(message.data(), message.size());
 }
-
-void set_integer(Value& reply, std::int64_t value) { reply.set_integer(value); }
-
-void set_null(Value& reply) { reply.mutable_null(); }
 
 void set_bulk_or_null(Value& reply, const std::string* value) {
   if (value == nullptr) {

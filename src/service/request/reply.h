@@ -9,10 +9,10 @@
 
 namespace steward::kv {
 
-void set_ok(Value& reply);
+inline void set_ok(Value& reply) { reply.set_simple("OK"); }
+inline void set_integer(Value& reply, std::int64_t value) { reply.set_integer(value); }
+inline void set_null(Value& reply) { reply.mutable_null(); }
 void set_error(Value& reply, std::string_view message);  // `message` starts with its code
-void set_integer(Value& reply, std::int64_t value);
-void set_null(Value& reply);
 
 // The reply to a lookup: a bulk string, or null.
 void set_bulk_or_null(Value& reply, const std::string* value);

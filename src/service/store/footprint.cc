@@ -240,15 +240,6 @@ std::optional<Bytes> without_forbidden(const CheckedRequest& checked, const Perm
   return allowed.SerializeAsString();
 }
 
-audit::Touched touched_by_scripts(const Keyspace& map, const RequestTrace& trace) {
-  audit::Touched touched;
-  for (const Bytes& key : trace.scripts.reads) touched.reads.push_back(record_of(map, key));
-  for (const Bytes& key : trace.scripts.writes) touched.writes.push_back(record_of(map, key));
-  touched.reads_all = trace.scripts.reads_all;
-  touched.writes_all = trace.scripts.writes_all;
-  return touched;
-}
-
 // A transaction may be divided too, because the state that executes the history has no memory limit
 // to undo it.
 bool is_divisible(BytesView payload) {

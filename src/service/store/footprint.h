@@ -18,7 +18,6 @@ audit::RecordId record_of(const Keyspace& map, BytesView key);
 // than those under which it was checked.
 audit::Touched hashed_footprint(const Keyspace& map, const CheckedRequest& checked);
 audit::Touched named_footprint(const Keyspace& map, const CheckedRequest& checked, Rules of_store);
-audit::Touched touched_by_scripts(const Keyspace& map, const RequestTrace& trace);
 
 // The request without what the permit refuses, or nullopt if it refuses nothing.
 std::optional<Bytes> without_forbidden(const CheckedRequest& checked, const Permit& permit);

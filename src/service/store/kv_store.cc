@@ -205,7 +205,12 @@ audit::Touched KvStore::permitted_footprint(const KvStore& data, BytesView clien
 }
 
 audit::Touched KvStore::touched_by_scripts() const {
-  return kv::touched_by_scripts(keys(), trace_);
+  audit::Touched touched;
+  for (const Bytes& key : trace_.scripts.reads) touched.reads.push_back(record_of(keys(), key));
+  for (const Bytes& key : trace_.scripts.writes) touched.writes.push_back(record_of(keys(), key));
+  touched.reads_all = trace_.scripts.reads_all;
+  touched.writes_all = trace_.scripts.writes_all;
+  return touched;
 }
 
 std::optional<AcceptedPart> KvStore::accepted(const ParsedRequest& parsed, BytesView result) const {
