@@ -7,7 +7,7 @@ steward_library(service
     audit/paged_log.cc audit/questions.cc
     audit/regeneration.cc audit/request_form.cc audit/reserve.cc audit/store_without_graph.cc
     commands/algebra_commands.cc commands/call.cc commands/collection_call.cc
-    commands/command_table.cc commands/expiry_commands.cc commands/hash_commands.cc
+    commands/command_table.cc commands/expiry_commands.cc
     commands/key_commands.cc commands/list_commands.cc commands/member_commands.cc
     commands/message_commands.cc
     commands/pop_commands.cc commands/script_commands.cc commands/script_store.cc

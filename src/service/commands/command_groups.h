@@ -15,7 +15,6 @@ using CommandGroup = std::span<const CommandSpec>;
 
 CommandGroup algebra_commands();
 CommandGroup expiry_commands();
-CommandGroup hash_commands();
 CommandGroup key_commands();
 CommandGroup list_commands();
 CommandGroup member_commands();

@@ -145,6 +145,7 @@ void run_flushall(Keyspace& map, const Call& call, Value& reply) {
 
 namespace row {
 
+constexpr Subject kOnWholeStore = kOnServer + Category::kKeyspace + Category::kDangerous;
 // COMMAND shows both keys of COPY and RENAME as one range.
 constexpr Use kCopiesFrom{Effect::kReads, {.read = true}, kReadsAndUpdates.shown};
 constexpr Use kCopiesTo{Effect::kUpdates, {.write = true}, kReadsAndUpdates.shown};
@@ -163,13 +164,11 @@ constexpr CommandSpec kKeyCommands[] = {
   {"exists", -2, run_exists, kInEveryVersion, kOnKeys, {kReadOnly, kFast},
    many_keys(kInspects), kShortReply, Work::kPlain, kNoEvent,
    {"1.0.0", "O(M log N) for M keys", "Counts how many of the given keys exist"}},
-  {"flushall", -1, run_flushall, kInEveryVersion,
-   kOnServer + Category::kKeyspace + Category::kDangerous, {kWrite}, on(Target::kAllKeys),
-   kShortReply, Work::kFlush, kNoEvent,
+  {"flushall", -1, run_flushall, kInEveryVersion, kOnWholeStore, {kWrite},
+   on(Target::kAllKeys), kShortReply, Work::kFlush, kNoEvent,
    {"1.0.0", "O(N) in the number of keys", "Deletes every key"}},
-  {"flushdb", -1, run_flushall, Feature::kMoreKeyCommands,
-   kOnServer + Category::kKeyspace + Category::kDangerous, {kWrite}, on(Target::kAllKeys),
-   kShortReply, Work::kFlush, kNoEvent,
+  {"flushdb", -1, run_flushall, Feature::kMoreKeyCommands, kOnWholeStore, {kWrite},
+   on(Target::kAllKeys), kShortReply, Work::kFlush, kNoEvent,
    {"1.0.0", "O(N) in the number of keys", "Deletes every key"}},
   {"rename", 3, run_rename<IfPresent::kReplace>, Feature::kMoreKeyCommands, kOnKeys, {kWrite},
    two_keys(kReadsAndUpdates, kCopiesTo), kShortReply, Work::kMetered, kRenameEvents,

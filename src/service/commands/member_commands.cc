@@ -11,6 +11,7 @@
 #include "service/commands/collection_call.h"
 #include "service/commands/command_groups.h"
 #include "service/request/glob.h"
+#include "service/request/long_float.h"
 #include "service/request/scan_options.h"
 #include "service/request/scores.h"
 
@@ -197,6 +198,69 @@ void run_spop(CollectionCall& call, Value& reply) {
   if (!ranks.empty()) call.changed();
 }
 
+// --- setting the fields of a hash
+
+// A missing field counts as 0. A value that is too long for a number is not read.
+BytesView number_in_field(const Collection& hash, BytesView name) {
+  const auto field = hash.find(name);
+  if (!field) return "0";
+  return field->value_length() <= kLongestNumber ? field->value() : BytesView();
+}
+
+// Returns how many of the fields are new.
+std::uint64_t put_fields(CollectionCall& call, Collection& hash) {
+  std::uint64_t added = 0;
+  for (int i = 2; i < call.words() && call.goes_on(); i += 2) {
+    call.allow_descent(hash, call.text(i).size() + call.text(i + 1).size());
+    if (hash.put(call.text(i), call.text(i + 1))) ++added;
+  }
+  call.changed();
+  return added;
+}
+
+void run_hset(CollectionCall& call, Value& reply) {
+  if (call.words() % 2 == 1) call.fail("ERR " + arity_error(call.spec()));
+  set_count(reply, put_fields(call, call.open()));
+}
+
+void run_hmset(CollectionCall& call, Value& reply) {
+  run_hset(call, reply);
+  set_ok(reply);
+}
+
+void run_hsetnx(CollectionCall& call, Value& reply) {
+  Collection& hash = call.open();
+  set_count(reply, hash.find(call.text(2)) ? 0 : put_fields(call, hash));
+}
+
+void run_hincrby(CollectionCall& call, Value& reply) {
+  const std::int64_t change = call.integer(3);
+  Collection& hash = call.open();
+  const auto before = parse_integer(number_in_field(hash, call.text(2)));
+  if (!before) return call.fail("ERR hash value is not an integer");
+  std::int64_t sum = 0;
+  if (__builtin_add_overflow(*before, change, &sum)) {
+    return call.fail("ERR increment or decrement would overflow");
+  }
+  hash.put(call.text(2), std::to_string(sum));
+  call.changed();
+  set_integer(reply, sum);
+}
+
+void run_hincrbyfloat(CollectionCall& call, Value& reply) {
+  call.charge(kPricePerSum);
+  if (!is_float(call.text(3))) return call.fail(kNotAFloat);
+  if (is_infinity(call.text(3))) return call.fail("ERR value is NaN or Infinity");
+  Collection& hash = call.open();
+  const BytesView before = number_in_field(hash, call.text(2));
+  if (!is_float(before)) return call.fail("ERR hash value is not a float");
+  const auto sum = add_floats(before, call.text(3));
+  if (!sum) return call.fail(kSumNotFinite);
+  hash.put(call.text(2), *sum);
+  call.changed();
+  reply.set_bulk(*sum);
+}
+
 }  // namespace
 
 namespace row {
@@ -204,8 +268,7 @@ namespace row {
 // clang-format off
 constexpr CommandSpec kMemberCommands[] = {
   {"hdel", -3, run_remove, Feature::kCollections, kOnHashes, {kWrite, kFast},
-   members(kRemovesFrom, Members::kAll, Effect::kDeletes), kShortReply, Work::kDescents,
-   event("hdel"),
+   kRemovesMembers, kShortReply, Work::kDescents, event("hdel"),
    {"2.0.0", "O(M log N) for M members", "Removes fields"}},
   {"hexists", 3, run_lookup<tell_presence>, Feature::kCollections, kOnHashes, {kReadOnly, kFast},
    members(kInspects, Members::kOne, Effect::kReads), kShortReply, Work::kDescents, kNoEvent,
@@ -216,6 +279,12 @@ constexpr CommandSpec kMemberCommands[] = {
   {"hgetall", 2, run_all_members<Parts::kBoth>, Feature::kCollections, kOnHashes, {kReadOnly},
    one_key(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
    {"2.0.0", "O(N)", "Returns all fields and their values"}},
+  {"hincrby", 4, run_hincrby, Feature::kCollections, kOnHashes, {kWrite, kDenyOom, kFast},
+   kAddsToField, kLongReply, Work::kDescents, event("hincrby"),
+   {"2.0.0", "O(log N)", "Adds an integer to a field"}},
+  {"hincrbyfloat", 4, run_hincrbyfloat, Feature::kCollections, kOnHashes, {kWrite, kDenyOom, kFast},
+   kAddsToField, kLongReply, Work::kDescents, event("hincrbyfloat"),
+   {"2.6.0", "O(log N)", "Adds a number to a field"}},
   {"hkeys", 2, run_all_members<Parts::kNames>, Feature::kCollections, kOnHashes, {kReadOnly},
    one_key(kReads), kLongReply, Work::kWholeCollections, kNoEvent,
    {"2.0.0", "O(N)", "Returns all fields"}},
@@ -225,12 +294,21 @@ constexpr CommandSpec kMemberCommands[] = {
   {"hmget", -3, run_lookup<tell_value>, Feature::kCollections, kOnHashes, {kReadOnly, kFast},
    members(kReads, Members::kAll, Effect::kReads), kLongReply, Work::kDescents, kNoEvent,
    {"2.0.0", "O(M log N) for M members", "Returns the values of fields"}},
+  {"hmset", -4, run_hmset, Feature::kCollections, kOnHashes, {kWrite, kDenyOom, kFast},
+   kSetsFields, kShortReply, Work::kDescents, event("hset"),
+   {"2.0.0", "O(M log N) for M members", "Sets fields"}},
   {"hrandfield", -2, run_random_members, Feature::kCollections, kOnHashes, {kReadOnly},
    one_key(kReads), kLongReply, Work::kRandomRead, kNoEvent,
    {"6.2.0", "O(M log N) for M members", "Returns random fields"}},
   {"hscan", -3, run_member_scan, Feature::kCollections, kOnHashes, {kReadOnly},
    one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
    {"2.8.0", "O(log N + M) for M members", "Returns the fields piece by piece"}},
+  {"hset", -4, run_hset, Feature::kCollections, kOnHashes, {kWrite, kDenyOom, kFast},
+   kSetsFields, kShortReply, Work::kDescents, event("hset"),
+   {"2.0.0", "O(M log N) for M members", "Sets fields, and counts the new ones"}},
+  {"hsetnx", 4, run_hsetnx, Feature::kCollections, kOnHashes, {kWrite, kDenyOom, kFast},
+   members(kInserts, Members::kOne, Effect::kUpdates), kShortReply, Work::kDescents, event("hset"),
+   {"2.0.0", "O(log N)", "Sets a field if it is missing"}},
   {"hstrlen", 3, run_lookup<tell_length>, Feature::kCollections, kOnHashes, {kReadOnly, kFast},
    members(kInspects, Members::kOne, Effect::kReads), kShortReply, Work::kDescents, kNoEvent,
    {"3.2.0", "O(log N)", "Returns the length of a field's value"}},
@@ -263,8 +341,7 @@ constexpr CommandSpec kMemberCommands[] = {
    one_key(kReads), kLongReply, Work::kRandomRead, kNoEvent,
    {"1.0.0", "O(M log N) for M members", "Returns random members"}},
   {"srem", -3, run_remove, Feature::kCollections, kOnSets, {kWrite, kFast},
-   members(kRemovesFrom, Members::kAll, Effect::kDeletes), kShortReply, Work::kDescents,
-   event("srem"),
+   kRemovesMembers, kShortReply, Work::kDescents, event("srem"),
    {"1.0.0", "O(M log N) for M members", "Removes members"}},
   {"sscan", -3, run_member_scan, Feature::kCollections, kOnSets, {kReadOnly},
    one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
@@ -282,8 +359,7 @@ constexpr CommandSpec kMemberCommands[] = {
    one_key(kReads), kLongReply, Work::kRandomRead, kNoEvent,
    {"6.2.0", "O(M log N) for M members", "Returns random members"}},
   {"zrem", -3, run_remove, Feature::kCollections, kOnSortedSets, {kWrite, kFast},
-   members(kRemovesFrom, Members::kAll, Effect::kDeletes), kShortReply, Work::kDescents,
-   event("zrem"),
+   kRemovesMembers, kShortReply, Work::kDescents, event("zrem"),
    {"1.2.0", "O(M log N) for M members", "Removes members"}},
   {"zscan", -3, run_member_scan, Feature::kCollections, kOnSortedSets, {kReadOnly},
    one_key(kReads), kLongReply, Work::kDescents, kNoEvent,

@@ -232,19 +232,14 @@ void run_step(Keyspace& map, const Call& call, Value& reply) {
   change_integer(map, call, kChange, reply);
 }
 
-void run_incrby(Keyspace& map, const Call& call, Value& reply) {
+template <std::int64_t kSign>
+void run_change_by(Keyspace& map, const Call& call, Value& reply) {
   const auto change = parse_integer(call.command.args(2));
   if (!change) return set_error(reply, kNotAnInteger);
-  change_integer(map, call, *change, reply);
-}
-
-void run_decrby(Keyspace& map, const Call& call, Value& reply) {
-  const auto change = parse_integer(call.command.args(2));
-  if (!change) return set_error(reply, kNotAnInteger);
-  if (*change == std::numeric_limits<std::int64_t>::min()) {
+  if (kSign < 0 && *change == std::numeric_limits<std::int64_t>::min()) {
     return set_error(reply, "ERR decrement would overflow");
   }
-  change_integer(map, call, -*change, reply);
+  change_integer(map, call, kSign * *change, reply);
 }
 
 }  // namespace
@@ -265,7 +260,7 @@ constexpr CommandSpec kStringCommands[] = {
   {"decr", 2, run_step<-1>, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
    one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
    {"1.0.0", "O(log N)", "Subtracts one from an integer value"}},
-  {"decrby", 3, run_decrby, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+  {"decrby", 3, run_change_by<-1>, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
    one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
    {"1.0.0", "O(log N)", "Subtracts a number from an integer value"}},
   {"delifeq", 3, run_delifeq, Feature::kConditionalWrites, kOnStrings, {kWrite, kFast},
@@ -290,7 +285,7 @@ constexpr CommandSpec kStringCommands[] = {
   {"incr", 2, run_step<1>, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
    one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
    {"1.0.0", "O(log N)", "Adds one to an integer value"}},
-  {"incrby", 3, run_incrby, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
+  {"incrby", 3, run_change_by<1>, kInEveryVersion, kOnStrings, {kWrite, kDenyOom, kFast},
    one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
    {"1.0.0", "O(log N)", "Adds a number to an integer value"}},
   {"incrbyfloat", 3, run_incrbyfloat, Feature::kMoreKeyCommands, kOnStrings,

@@ -60,6 +60,9 @@ constexpr Keys keys_counted_at(int position, Use use, Target target = Target::kK
 constexpr Keys members(Use of_key, Members which, Effect effect) {
   return {Target::kKeys, 1, 1, 1, 0, of_key, of_key, which, effect};
 }
+inline constexpr Keys kRemovesMembers = members(kRemovesFrom, Members::kAll, Effect::kDeletes);
+inline constexpr Keys kSetsFields = members(kUpdates, Members::kBeforeValues, Effect::kOverwrites);
+inline constexpr Keys kAddsToField = members(kReadsAndUpdates, Members::kOne, Effect::kUpdates);
 
 inline constexpr ReplySize kShortReply{ReplySize::Kind::kShort};
 inline constexpr ReplySize kValuesReply{ReplySize::Kind::kValueOfEachKey};
