@@ -2,17 +2,14 @@ steward_library(service
   SOURCES
     access/access_rule.cc access/permit.cc access/rule_table.cc
     audit/account.cc audit/account_adoption.cc audit/account_marks.cc audit/account_pages.cc
-    audit/audited_service.cc audit/execution_trace.cc audit/history.cc
-    audit/last_writers.cc audit/legacy/writer_buckets.cc audit/member_writers.cc
-    audit/paged_log.cc audit/questions.cc
+    audit/audited_service.cc audit/execution_trace.cc audit/history.cc audit/last_writers.cc
+    audit/legacy/writer_buckets.cc audit/member_writers.cc audit/paged_log.cc audit/questions.cc
     audit/regeneration.cc audit/request_form.cc audit/reserve.cc audit/store_without_graph.cc
     commands/algebra_commands.cc commands/call.cc commands/collection_call.cc
-    commands/command_table.cc commands/expiry_commands.cc
-    commands/key_commands.cc commands/list_commands.cc commands/member_commands.cc
-    commands/message_commands.cc
+    commands/command_table.cc commands/expiry_commands.cc commands/key_commands.cc
+    commands/list_commands.cc commands/member_commands.cc commands/message_commands.cc
     commands/pop_commands.cc commands/script_commands.cc commands/script_store.cc
-    commands/search_commands.cc commands/set_options.cc commands/sorted_set_commands.cc
-    commands/string_commands.cc
+    commands/set_options.cc commands/sorted_set_commands.cc commands/string_commands.cc
     data/collection.cc data/deadlines.cc data/draft.cc data/keyspace.cc data/legacy/paged_map.cc
     data/node_store.cc data/ordered_tree.cc data/tree_node.cc
     exchange/exchange.cc exchange/follower.cc exchange/keys_in_pieces.cc exchange/load.cc
@@ -22,8 +19,8 @@ steward_library(service
     request/blocking.cc request/checked_command.cc request/glob.cc request/key_hash.cc
     request/long_float.cc request/reply.cc request/scan_options.cc request/scores.cc
     request/unsupported.cc
-    store/admin_commands.cc store/footprint.cc store/kv_store.cc
-    store/parsed_request.cc store/request_runner.cc store/sender_times.cc
+    store/admin_commands.cc store/footprint.cc store/kv_store.cc store/parsed_request.cc
+    store/request_runner.cc store/sender_times.cc
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
   HEADERS wire JOINED)
 # Its header takes long to compile.

@@ -150,11 +150,6 @@ Status RuleTable::apply(const RuleEdit& edit) {
   return {};
 }
 
-std::string RuleTable::summary() const {
-  return "rules of clients " + std::to_string(clients_.size()) + ", rules of users " +
-         std::to_string(users_.size());
-}
-
 Permit RuleTable::permit(BytesView client, const Login& login) const {
   if (login.key_only()) return permit_of_key(client);
   const BytesView name = login.user().empty() ? kDefaultUser : login.user();

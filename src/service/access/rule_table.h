@@ -31,7 +31,6 @@ class RuleTable : public OnePagePart<RuleTable, kAccessPage> {
   std::uint64_t version() const { return version_; }
   const ByName& clients() const { return clients_; }
   const ByName& users() const { return users_; }  // "default" is among them only if it was edited.
-  std::string summary() const;
 
   // `client` is a name.
   Permit permit(BytesView client, const Login& login) const;

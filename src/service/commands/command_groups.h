@@ -21,7 +21,6 @@ CommandGroup member_commands();
 CommandGroup message_commands();
 CommandGroup pop_commands();
 CommandGroup script_commands();
-CommandGroup search_commands();
 CommandGroup sorted_set_commands();
 CommandGroup string_commands();
 

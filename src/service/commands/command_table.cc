@@ -14,10 +14,9 @@ namespace steward::kv {
 std::span<const CommandSpec> commands() {
   static const std::vector<CommandSpec> rows = [] {
     std::vector<CommandSpec> all;
-    for (const auto group :
-         {algebra_commands(), expiry_commands(), key_commands(), list_commands(), member_commands(),
-          message_commands(), pop_commands(), script_commands(), search_commands(),
-          sorted_set_commands(), string_commands()}) {
+    for (const auto group : {algebra_commands(), expiry_commands(), key_commands(), list_commands(),
+                             member_commands(), message_commands(), pop_commands(),
+                             script_commands(), sorted_set_commands(), string_commands()}) {
       all.insert(all.end(), group.begin(), group.end());
     }
     std::ranges::sort(all, {}, [](const CommandSpec& spec) {

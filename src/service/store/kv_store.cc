@@ -288,7 +288,10 @@ std::optional<std::string> KvStore::why_not_empty() const {
 std::string KvStore::settings() const {
   const std::uint64_t limit = memory().limit;
   std::string words = "maxmemory " + (limit == 0 ? "none" : std::to_string(limit));
-  if (!parts_.access.empty()) words += ", " + parts_.access.summary();
+  if (!parts_.access.empty()) {
+    words += ", rules of clients " + std::to_string(parts_.access.clients().size()) +
+             ", rules of users " + std::to_string(parts_.access.users().size());
+  }
   if (parts_.broker->events().bits != 0)
     words += ", keyspace events " + parts_.broker->events().letters();
   if (parts_.broker->log_bytes() != MessageLog::kDefaultBytes) {
