@@ -30,6 +30,7 @@ dependencies:
   - spdlog >=1.11  # Older packages contain their own copy of fmt.
   - tomlplusplus
   - zlib
+  - zstd
 variables:
   CC: clang
   CXX: clang++

@@ -66,6 +66,7 @@ if(NOT TARGET protobuf::protoc)
 endif()
 _steward_package(Boost 1.81)
 _steward_module(liblz4 liblz4)
+_steward_module(libzstd libzstd)
 _steward_module(mpfr mpfr)
 _steward_module(sodium libsodium)
 # Its CMake package would also ask for the libraries of the parts that are not used.
