@@ -18,6 +18,8 @@ steward_fuzzer(bodies DEPS steward_bodies MUTATIONS 300)
 steward_fuzzer(cluster_file DEPS steward_config)
 # Of these libraries one file is enough, and the network's takes minutes to build.
 steward_fuzzer(frames SOURCES ${_src}/net/frame.cc DEPS steward_common MUTATIONS 300)
+steward_fuzzer(frame_codec SOURCES ${_src}/net/frame_codec.cc DEPS steward_common PkgConfig::libzstd
+  MUTATIONS 300)
 steward_fuzzer(resp SOURCES ${_src}/gateway/foreign.cc ${_src}/gateway/resp.cc DEPS steward_service MUTATIONS 300)
 steward_fuzzer(graph_import DEPS steward_accountability_files MUTATIONS 300)
 steward_fuzzer(hierarchy DEPS steward_hierarchy MUTATIONS 300)

@@ -116,6 +116,7 @@ class Links::Impl final : private Listener::Owner {
   ClientSessions clients_;
   Asker asker_;
   std::set<Bytes, std::less<>> guests_;
+  FrameCodec codec_;
   std::map<ServerId, std::unique_ptr<Peer>> peers_;    // constant after start()
   std::map<SiteId, std::shared_ptr<Shaper>> shapers_;  // constant after start()
   std::unique_ptr<ExchangeHost> exchange_;             // null without peers in other sites
@@ -206,9 +207,9 @@ Status Links::Impl::add_peers(SiteId site) {
                                  BytesView key) { return key == expected; };
     auto tls = TlsContext::make(TlsRole::kClient, options_.seed, is_expected, tls_options_);
     if (!tls) return tls.error();
-    peers_[id] =
-        std::make_unique<Peer>(context_, id, Dialer::Target{address.host, address.port}, *tls,
-                               options_, shaper, on_frame_, on_twin_, callbacks_.on_refused);
+    peers_[id] = std::make_unique<Peer>(context_, id, Dialer::Target{address.host, address.port},
+                                        *tls, options_, shaper, codec_, on_frame_, on_twin_,
+                                        callbacks_.on_refused);
   }
   return {};
 }

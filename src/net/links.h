@@ -9,7 +9,7 @@
 //   - while there is no connection, and what was queued when it broke;
 //   - beyond `max_peer_queue_bytes`;
 //   - over a cut link.
-// A frame does not begin with a byte below 5: those are the links' own.
+// A frame does not begin with a byte below 6: those are the links' own.
 // With `topology.shape`, frames to servers of other sites wait as long as a real wide-area link
 // would take (shaper.h). Each server has the link's whole rate for itself: nothing is shared
 // between processes, so a site whose servers all send at once gets more than the file says.
@@ -76,6 +76,7 @@ struct LinksOptions {
   bool has_peers = true;               // False: this server is not a member of the current epoch.
   std::optional<UnknownGuestLimits> unknown_guests;  // Without it they are refused.
   bool takes_offers = true;  // False: it exchanges no bodies, like a program before 0.5.
+  bool compresses = false;  // It applies to peers in other sites that say the same (frame_codec.h).
 };
 
 // All on the net thread; they must be quick, and may send but not destroy the Links.
@@ -88,6 +89,13 @@ struct LinksCallbacks {
   std::function<void(const Bytes& server, Bytes frame)> on_answer = {};  // to Links::ask
   // That server has refused this one's link. It is called for each attempt to connect.
   std::function<void(ServerId by)> on_refused = {};
+};
+
+// These count from the start.
+struct CompressionStats {
+  std::uint64_t examined_bytes = 0;   // of all frames for a peer that takes compressed ones
+  std::uint64_t saved_bytes = 0;      // of those
+  std::uint64_t rejected_frames = 0;  // from the peer
 };
 
 struct PeerStats {
@@ -110,6 +118,7 @@ struct PeerStats {
   std::optional<LinkLoad> load = {};
   bodies::PeerFlow flow = {};
   bool takes_offers = false;  // Both ends have agreed to exchange bodies.
+  CompressionStats compression = {};
 };
 
 struct LinksStats {

@@ -20,11 +20,12 @@ Duration now() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
 }
 
-FramePtr make_hello(const Settings& settings, bool takes_offers) {
+FramePtr make_hello(const Settings& settings, bool takes_offers, bool takes_compressed) {
   wire::LinkWord word;
   add_settings(settings, word);
   word.set_takes_pieces(true);
   word.set_takes_offers(takes_offers);
+  word.set_takes_compressed(takes_compressed);
   return make_frame(word);
 }
 
@@ -39,8 +40,8 @@ Duration emulated_round_trip(const LinksOptions& options, SiteId other) {
 
 Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
            std::shared_ptr<const TlsContext> tls, const LinksOptions& options,
-           std::shared_ptr<Shaper> shaper, const OnFrame& on_frame, const OnTwin& on_twin,
-           const OnRefused& on_refused)
+           std::shared_ptr<Shaper> shaper, FrameCodec& codec, const OnFrame& on_frame,
+           const OnTwin& on_twin, const OnRefused& on_refused)
     : id_(id),
       name_("server " + wire::server_label(options.config, *options.directory, id)),
       max_queue_bytes_(
@@ -49,12 +50,14 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
       may_exchange_(options.takes_offers && options.config.sites.size() > 1 &&
                     !options.config.sites[options.self.site].is_executor(options.self.server) &&
                     !options.config.sites[id.site].is_executor(id.server)),
+      may_compress_(options.compresses && id.site != options.self.site),
       emulated_round_trip_(emulated_round_trip(options, id.site)),
-      hello_(make_hello(options.settings, may_exchange_)),
+      hello_(make_hello(options.settings, may_exchange_, may_compress_)),
       on_frame_(on_frame),
       on_twin_(on_twin),
       on_refused_(on_refused),
       shaper_(std::move(shaper)),
+      codec_(codec),
       dialer_(std::make_shared<Dialer>(context, std::move(target), std::move(tls),
                                        options.handshake_limit, traffic_,
                                        static_cast<Dialer::Owner&>(*this))),
@@ -79,7 +82,9 @@ void Peer::send(FramePtr frame, bool stays_behind) {
     ++dropped_;
     return;
   }
+  // The size before compression decides, so that large frames keep their order.
   const bool is_bulk = takes_pieces_ && !cut_ && frame->size() >= wire::kBulkBytes;
+  if (takes_compressed_ && !cut_) frame = compress(frame);
   if (is_bulk || (stays_behind && !pieces_.empty())) {
     pieces_.add(std::move(frame));
     return pass_pieces();
@@ -88,6 +93,16 @@ void Peer::send(FramePtr frame, bool stays_behind) {
   overtaken_by_ = pieces_.empty() ? 0 : overtaken_by_ + frame->size();
   pass(std::move(frame));
   while (overtaken_by_ >= kPieceBytes && !pieces_.empty()) overtaken_by_ -= pass_piece();
+}
+
+// From here on, the queue, the pieces and the emulated link count the bytes that travel.
+FramePtr Peer::compress(const FramePtr& frame) {
+  FramePtr result = codec_.compress(frame);
+  const std::size_t saved = frame->size() - result->size();
+  release(saved);
+  examined_bytes_ += frame->size();
+  saved_bytes_ += saved;
+  return result;
 }
 
 std::size_t Peer::queued_frames() const {
@@ -178,6 +193,7 @@ void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason
   connected_ = false;
   outgoing_ = nullptr;
   takes_pieces_ = false;
+  takes_compressed_ = false;
   takes_offers_ = false;
   queued_bytes_ -= unsent.bytes;
   dropped_ += unsent.frames;
@@ -194,6 +210,7 @@ void Peer::on_frame(Bytes frame) {
   if (outgoing_ == nullptr) return;
   const auto word = outgoing_->read_word(frame);
   if (word && word->takes_pieces()) takes_pieces_ = true;
+  if (word && word->takes_compressed()) takes_compressed_ = may_compress_;
   if (word && word->takes_offers()) takes_offers_ = may_exchange_;
   if (!word || cut_) return;
   if (word->call() != 0) {
@@ -211,8 +228,15 @@ void Peer::on_incoming_frame(Bytes frame) {
     assembly_ = {};
     return;
   }
-  if (!is_piece(frame)) return on_frame_(id_, std::move(frame));
-  if (auto whole = assembly_.add(frame)) on_frame_(id_, std::move(*whole));
+  if (!is_piece(frame)) return deliver(std::move(frame));
+  if (auto whole = assembly_.add(frame)) deliver(std::move(*whole));
+}
+
+// A compressed frame that the greeting has not invited goes on as it is, and is no valid envelope.
+void Peer::deliver(Bytes frame) {
+  if (!may_compress_ || !is_compressed(frame)) return on_frame_(id_, std::move(frame));
+  if (auto expanded = codec_.expand(frame)) return on_frame_(id_, std::move(*expanded));
+  ++rejected_frames_;
 }
 
 // What its cluster file says. It may say nothing.
@@ -278,6 +302,7 @@ PeerStats Peer::stats() const {
   stats.cut_frames = cut_frames_;
   stats.cut = cut_;
   stats.takes_offers = takes_offers_;
+  stats.compression = {examined_bytes_.load(), saved_bytes_.load(), rejected_frames_.load()};
   const std::lock_guard lock(mutex_);
   stats.differs = differs_;
   stats.load = load_;

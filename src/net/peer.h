@@ -9,6 +9,7 @@
 #include <mutex>
 
 #include "net/dialer.h"
+#include "net/frame_codec.h"
 #include "net/incoming.h"
 #include "net/link_word.h"
 #include "net/links.h"
@@ -26,12 +27,12 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   using OnTwin = std::function<void(ServerId by, const std::string& address)>;
   using OnRefused = std::function<void(ServerId by)>;  // It may be empty.
 
-  // `shaper` is shared by the peers of one site; null for a link that is not shaped. `options` and
-  // the functions outlive this.
+  // `shaper` is shared by the peers of one site; null for a link that is not shaped. `options`,
+  // `codec` and the functions outlive this.
   Peer(asio::io_context& context, ServerId id, Dialer::Target target,
        std::shared_ptr<const TlsContext> tls, const LinksOptions& options,
-       std::shared_ptr<Shaper> shaper, const OnFrame& on_frame, const OnTwin& on_twin,
-       const OnRefused& on_refused);
+       std::shared_ptr<Shaper> shaper, FrameCodec& codec, const OnFrame& on_frame,
+       const OnTwin& on_twin, const OnRefused& on_refused);
   ~Peer();
 
   void start() { dialer_->start(); }
@@ -64,6 +65,8 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   const Incoming& incoming() const { return incoming_; }  // for what any thread may ask
 
  private:
+  FramePtr compress(const FramePtr& frame);
+  void deliver(Bytes frame);
   void pass(FramePtr frame);
   std::size_t pass_piece();
   void pass_pieces();
@@ -89,12 +92,14 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   const std::size_t max_queue_bytes_;
   const Settings& settings_;
   const bool may_exchange_;
+  const bool may_compress_;
   const Duration emulated_round_trip_;
   const FramePtr hello_;
   const OnFrame& on_frame_;
   const OnTwin& on_twin_;
   const OnRefused& on_refused_;
   std::shared_ptr<Shaper> shaper_;
+  FrameCodec& codec_;
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
   std::shared_ptr<Dialer> dialer_;
   Connection* outgoing_ = nullptr;  // while up
@@ -102,6 +107,7 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   std::deque<Delayed> delayed_;
   asio::steady_timer timer_;
   bool takes_pieces_ = false;  // older programs do not
+  bool takes_compressed_ = false;
   Pieces pieces_;
   std::size_t overtaken_by_ = 0;  // bytes
   asio::steady_timer piece_timer_;
@@ -116,6 +122,9 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   std::atomic<std::uint64_t> queued_bytes_ = 0;
   std::atomic<std::uint64_t> dropped_ = 0;
   std::atomic<std::uint64_t> cut_frames_ = 0;
+  std::atomic<std::uint64_t> examined_bytes_ = 0;  // CompressionStats describes these three.
+  std::atomic<std::uint64_t> saved_bytes_ = 0;
+  std::atomic<std::uint64_t> rejected_frames_ = 0;
   mutable std::mutex mutex_;          // guards what follows
   std::vector<std::string> differs_;  // names of settings
   std::optional<LinkLoad> load_;
