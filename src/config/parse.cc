@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "config/address.h"
+#include "config/cluster_file.h"
 #include "config/nesting.h"
 #include "config/rules.h"
 #include "config/table_reader.h"
@@ -250,7 +251,8 @@ void read_tuning(TableReader& root, Mistakes& mistakes, ClusterConfig& config) {
   }
 }
 
-ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes) {
+ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes,
+                           config::LocalSettings& local) {
   ClusterConfig config;
   TableReader root(table, "", mistakes);
   root.text("name", config.name);
@@ -269,6 +271,9 @@ ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes) {
   if (!root.has("site_faults")) root.fail("site_faults", "missing: how many sites may fail");
   root.boolean("open_gateways", config.open_gateways);
   root.boolean("cross_site_answers", config.cross_site_answers);
+  bool compression = false;
+  root.boolean(config::kCompressionKey, compression);
+  if (root.has(config::kCompressionKey)) local.compression = compression;
   std::string recovery = "automatic";
   root.text("recovery", recovery);
   config.strict_recovery = recovery == "strict" || recovery == "epoch-strict";
@@ -300,8 +305,8 @@ toml::source_region locate(const toml::table& root, std::string key) {
 
 }  // namespace
 
-Result<ClusterConfig> parse_cluster_config(const std::string& toml,
-                                           const std::string& source_name) {
+Result<config::ClusterFile> config::parse_cluster_file(const std::string& toml,
+                                                       const std::string& source_name) {
   if (const auto line = config::line_nested_too_deeply(toml)) {
     return bad_input(fmt::format(
         "{}:{}: a key or value is nested more than {} deep, which none of a cluster file is",
@@ -315,16 +320,17 @@ Result<ClusterConfig> parse_cluster_config(const std::string& toml,
                                  error.source().begin.line, error.description()));
   }
   Mistakes mistakes(source_name);
-  ClusterConfig config = read_cluster(table, mistakes);
+  ClusterFile file;
+  file.config = read_cluster(table, mistakes, file.local);
   if (mistakes.any()) return mistakes.first();
-  if (const auto violation = config::find_violation(config)) {
+  if (const auto violation = config::find_violation(file.config)) {
     mistakes.add(locate(table, violation->key), violation->key, violation->reason);
     return mistakes.first();
   }
-  return config;
+  return file;
 }
 
-Result<ClusterConfig> load_cluster_config(const std::string& path) {
+Result<config::ClusterFile> config::load_cluster_file(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   if (!file) {
     return Error{ErrorCode::kNotFound, fmt::format("{}: cannot be opened for reading", path)};
@@ -336,7 +342,20 @@ Result<ClusterConfig> load_cluster_config(const std::string& path) {
   if (text.size() > kMaxFileBytes) {
     return bad_input(fmt::format("{}: larger than a cluster file may be (1 MiB)", path));
   }
-  return parse_cluster_config(text, path);
+  return parse_cluster_file(text, path);
+}
+
+Result<ClusterConfig> parse_cluster_config(const std::string& toml,
+                                           const std::string& source_name) {
+  const auto file = config::parse_cluster_file(toml, source_name);
+  if (!file) return file.error();
+  return file->config;
+}
+
+Result<ClusterConfig> load_cluster_config(const std::string& path) {
+  const auto file = config::load_cluster_file(path);
+  if (!file) return file.error();
+  return file->config;
 }
 
 }  // namespace steward

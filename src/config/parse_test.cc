@@ -4,6 +4,8 @@
 #include <fstream>
 #include <tuple>
 
+#include "config/cluster_file.h"
+#include "config/settings.h"
 #include "steward/cluster_config.h"
 
 namespace steward {
@@ -189,11 +191,23 @@ TEST(ParseErrors, SyntaxNamesTheLine) {
   EXPECT_EQ(error_of("a = 1\na = 2\n").rfind("c.toml:2: ", 0), 0U);
 }
 
+TEST(LocalSettings, CompressionIsNoPartOfTheConfiguration) {
+  const auto local = [](const std::string& head) {
+    return config::parse_cluster_file(cluster(head), "c.toml").value().local.compression;
+  };
+  EXPECT_FALSE(local("").has_value());
+  EXPECT_EQ(local("compression = true\n"), std::optional(true));
+  EXPECT_EQ(local("compression = false\n"), std::optional(false));
+  EXPECT_FALSE(config::parse_cluster_file(cluster("compression = 1\n"), "c.toml").ok());
+  EXPECT_EQ(to_toml(parsed(cluster("compression = true\n"))), to_toml(parsed(cluster())));
+  EXPECT_FALSE(config::with_settings(parsed(cluster()), {"compression=false"}).ok());
+}
+
 TEST(ParseErrors, UnknownKeysAreNamedWithTheKnownOnes) {
   EXPECT_EQ(error_of(cluster("wobble = 1\n")),
             "c.toml:4: key 'wobble': not known; the keys here are accountability, "
-            "accountability_history, accountability_memory, cross_site_answers, crypto, epoch, "
-            "link, name, "
+            "accountability_history, accountability_memory, compression, cross_site_answers, "
+            "crypto, epoch, link, name, "
             "open_gateways, ordering, recovery, site, site_faults, timeouts, topology, wide");
   EXPECT_EQ(
       error_of(cluster() + "colour = \"red\"\n").rfind("c.toml:23: key 'site[2].colour': not", 0),

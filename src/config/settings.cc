@@ -5,6 +5,8 @@
 #include <charconv>
 #include <sstream>
 
+#include "config/cluster_file.h"
+
 namespace steward::config {
 namespace {
 
@@ -41,6 +43,11 @@ Status apply_setting(toml::table& root, const std::string& setting) {
   const std::size_t equals = setting.find('=');
   if (equals == std::string::npos) return bad_input(setting + ": write KEY=VALUE");
   const std::string path = setting.substr(0, equals);
+  if (path == kCompressionKey) {
+    return bad_input(setting +
+                     ": each server reads this key from its own cluster file, so edit those files "
+                     "and restart the servers one at a time");
+  }
   const std::size_t dot = path.rfind('.');
   const std::string key = path.substr(dot + 1);
   toml::table* table = table_named(root, dot == std::string::npos ? "" : path.substr(0, dot));

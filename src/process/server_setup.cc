@@ -10,6 +10,7 @@
 
 #include "common/log.h"
 #include "config/address.h"
+#include "config/cluster_file.h"
 #include "config/rules.h"
 #include "config/units.h"
 #include "crypto/fingerprint.h"
@@ -287,12 +288,13 @@ Status put_aside(const ServerFlags& flags, const Error& why) {
 class Process {
  public:
   Process(const ServerFlags& flags, const Role& role, Supervisor& supervisor,
-          StopDeadline& deadline, crypto::Unlock unlock, OwnServer own)
+          StopDeadline& deadline, crypto::Unlock unlock, OwnServer own, config::LocalSettings local)
       : flags_(flags),
         role_(role),
         supervisor_(supervisor),
         deadline_(deadline),
         unlock_(std::move(unlock)),
+        local_(local),
         own_(std::move(own)) {}
 
   int go() {
@@ -461,6 +463,7 @@ class Process {
     role_.equip(*options);
     options->store = std::move(*store);
     options->folder = flags_.data;
+    options->compresses = local_.compression.value_or(false);
     options->memory = memory_;
     options->measurements = measurements_;
     options->start_conditions = &start_conditions_;
@@ -486,6 +489,7 @@ class Process {
   Supervisor& supervisor_;
   StopDeadline& deadline_;
   const crypto::Unlock unlock_;
+  const config::LocalSettings local_;
   const std::shared_ptr<replica::ProcessMemory> memory_ =
       std::make_shared<replica::ProcessMemory>();
   const std::shared_ptr<runtime::Telemetry::Lasting> measurements_ =
@@ -574,20 +578,21 @@ int run_host(const ServerFlags& flags, const Role& role) {
   StopDeadline deadline(kLongestStop);
   if (flags.may_end_process) deadline.begin_at_unheard_signal();
   // All runs share these, so that none asks for a passphrase again or meets an edited cluster file.
-  const auto config = load_cluster_config(flags.cluster);
-  if (!config) return report(config.error());
+  const auto file = config::load_cluster_file(flags.cluster);
+  if (!file) return report(file.error());
   crypto::Unlock unlock = make_unlock(flags.unlock);
-  const auto keys = find_own_keys(*config, flags, role, unlock);
+  const auto keys = find_own_keys(file->config, flags, role, unlock);
   if (!keys) return report(keys.error());
   if (const auto options = read_flags(flags); !options) return report(options.error());
-  auto own = load_server(*config, flags.cluster, keys->path, keys->id, unlock);
+  auto own = load_server(file->config, flags.cluster, keys->path, keys->id, unlock);
   if (!own) return report(own.error());
   if (const Status fits = check_self(flags, *own, role); !fits) return report(fits.error());
   const Status logging = open_log(flags.log, name_in_log(flags, *own));
   if (!logging) return report(logging.error());
   Supervisor supervisor(subject_of(*own));
   if (const Status usable = check_data_link(flags.data); !usable) return report(usable.error());
-  return Process(flags, role, supervisor, deadline, std::move(unlock), std::move(*own)).go();
+  return Process(flags, role, supervisor, deadline, std::move(unlock), std::move(*own), file->local)
+      .go();
 }
 
 }  // namespace steward::process

@@ -44,6 +44,7 @@ LIBRARY_CLIENT=$<TARGET_FILE:library_client>;PLANT_EVIDENCE=$<TARGET_FILE:plant_
 endfunction()
 
 cluster_test(bad_input quick)
+cluster_test(compression quick)
 cluster_test(cross_site quick)
 cluster_test(init quick)
 cluster_test(maintenance quick)

@@ -20,6 +20,7 @@ class Init(unittest.TestCase):
         done = subprocess.run([os.environ["STEWARD"], "init", "--out", self.out, *arguments],
                               input=typed, capture_output=True, text=True, timeout=PATIENCE_S)
         self.assertEqual(done.returncode, code, done.stderr)
+        self.printed = done.stdout
         return done.stderr
 
     def cluster(self):
@@ -116,6 +117,21 @@ class Init(unittest.TestCase):
         self.init("--cluster", Path(__file__).parents[2] / "examples" / "steward-3x4.toml")
         self.assertEqual(self.cluster()["wide"], "steward")
         self.assertEqual(self.cluster()["recovery"], "epoch")
+
+    def test_it_turns_compression_on_and_says_how_to_turn_it_off(self):
+        self.init("--site=a=b,c,d,e", "--site=f=g,h,i,j")
+        self.assertIs(self.cluster()["compression"], True)
+        self.assertIn("`compression = false`", self.printed)
+
+    def test_a_cluster_file_has_compression_unless_it_declines(self):
+        example = Path(__file__).parents[2] / "examples" / "flat-paxos-3.toml"
+        file = self.out.with_name("own.toml")
+        for line, is_on in ("", True), ("compression = false\n", False):
+            self.out = self.out.with_name(f"compression-{is_on}")
+            file.write_text(line + example.read_text())
+            self.init("--cluster", file)
+            self.assertIs(self.cluster()["compression"], is_on)
+            self.assertEqual("is compressed" in self.printed, is_on)
 
     def test_keys_of_an_older_version_are_refused_for_epoch_recovery(self):
         example = Path(__file__).parents[2] / "examples" / "flat-paxos-3.toml"

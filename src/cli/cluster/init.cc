@@ -13,6 +13,7 @@
 #include "cli/install/metrics_plan.h"
 #include "cli/keys/keygen.h"
 #include "cli/out_file.h"
+#include "config/cluster_file.h"
 #include "crypto/key_file_io.h"
 #include "process/chain_file.h"
 #include "process/exit_code.h"
@@ -43,8 +44,11 @@ std::string answer_to(const std::string& question) {
 
 Result<std::string> cluster_text(const InitFlags& flags) {
   if (!flags.file.empty()) {
-    const auto config = load_cluster_config(flags.file);
-    return config ? Result<std::string>(to_toml(*config)) : config.error();
+    const auto file = config::load_cluster_file(flags.file);
+    if (!file) return file.error();
+    const std::optional<bool> stated = file->local.compression;
+    if (!stated.has_value() && file->config.sites.size() == 1) return to_toml(file->config);
+    return fmt::format("compression = {}\n{}", stated.value_or(true), to_toml(file->config));
   }
   NewCluster cluster = flags.cluster;
   while (flags.cluster.sites.empty()) {
@@ -212,6 +216,16 @@ void tell_of_metrics(const InitFlags& flags, const ClusterConfig& config, const 
       "   A gateway without --metrics-host serves them on the loopback, and is no target.\n");
 }
 
+void tell_of_compression(const std::string& text) {
+  const auto file = config::parse_cluster_file(text, "");
+  if (!file || !file->local.compression.value_or(false)) return;
+  fmt::print(
+      "Traffic between sites is compressed. Someone who can both write values and watch\n"
+      "those links may learn secrets from its length; see steward-fault-model(7). To turn it\n"
+      "off, set `compression = false` in each server's /etc/steward/cluster.toml, and\n"
+      "restart the servers one at a time.\n");
+}
+
 int run(const InitFlags& flags) {
   if (Status plain = check_no_link(flags.out); !plain) return process::report(plain.error());
   std::error_code failed;
@@ -239,6 +253,7 @@ int run(const InitFlags& flags) {
   warn_of_shared_hosts(*config);
   tell_next_steps(flags, *config, *machines);
   if (metrics->has_value()) tell_of_metrics(flags, *config, **metrics);
+  tell_of_compression(*text);
   return process::kExitOk;
 }
 

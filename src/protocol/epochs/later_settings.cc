@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "common/features.h"
+#include "config/cluster_file.h"
 #include "config/units.h"
 
 namespace steward::epochs {
@@ -134,8 +135,15 @@ std::string signed_cluster_file(const ClusterConfig& config, const ClusterConfig
 }
 
 Result<ClusterConfig> read_signed_cluster_file(const std::string& file) {
-  auto config = parse_cluster_config(file, "the new configuration");
-  if (!config) return config;
+  const auto read = config::parse_cluster_file(file, "the new configuration");
+  if (!read) return read.error();
+  // Earlier releases refuse that key, and all must agree on which links are valid.
+  if (read->local.compression.has_value()) {
+    return bad_input(
+        "the new configuration has the key 'compression', which belongs only in a server's own "
+        "file");
+  }
+  Result<ClusterConfig> config = read->config;
   for (const LaterSetting& setting : kLaterSettings) {
     if (setting.is_used(*config)) return bad_input(setting.error_if_in_key);
     const auto value = setting.find(file, setting.comment);

@@ -156,6 +156,12 @@ TEST(LaterSettings, UnusualCommentsKeepTheirMeaning) {
   EXPECT_EQ(read(composed + every + "day\n").crypto.refresh_interval, 70s);
 }
 
+TEST(LaterSettings, ALinkCannotHoldASettingOfOneServer) {
+  const std::string keys = to_toml(with_later_settings(false, 0s));
+  EXPECT_TRUE(parse_cluster_config("compression = false\n" + keys, "file").ok());
+  EXPECT_FALSE(read_signed_cluster_file("compression = false\n" + keys).ok());
+}
+
 TEST(LaterSettings, RefusalsKeepTheirWordsAndTheirOrder) {
   const Rules older = Rules::first_with(Feature::kReconfiguration);
   const Epoch without = renewing_epoch(WideProtocol::kSteward, 0s, nullptr, older);

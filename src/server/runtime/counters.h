@@ -30,6 +30,15 @@ inline constexpr metrics::Counter kRefusedConnections{{
 inline constexpr metrics::Counter kDroppedFrames{{
     "runtime_dropped_frames", kMessages, "net.dropped_frames",
     "A frame for another server was dropped before it was sent."}};
+inline constexpr metrics::Counter kCompressionExamined{{
+    "runtime_compression_examined", kBytes, "net.compression_examined_bytes",
+    "The frames for servers that take compressed ones, at their original size."}};
+inline constexpr metrics::Counter kCompressionSaved{{
+    "runtime_compression_saved", kBytes, "net.compression_saved_bytes",
+    "The bytes that compression has kept off the links between sites."}};
+inline constexpr metrics::Counter kCompressionRejected{{
+    "runtime_compression_rejected", kMessages, "net.compression_rejected_frames",
+    "A compressed frame of another server was malformed or beyond a limit."}};
 inline constexpr metrics::Gauge kRoundTrip{{
     "runtime_round_trip", kMicroseconds, "net.round_trip_us",
     "The median round trip of heartbeats to the servers of one site, without emulated delay."}};

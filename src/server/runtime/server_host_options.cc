@@ -10,6 +10,7 @@ net::LinksOptions links_options_of(const ServerHostOptions& host, const wire::Do
   net::LinksOptions links;
   links.self = host.self;
   links.listen = host.listen;
+  links.compresses = host.compresses;
   links.seed = host.seed;
   links.config = host.config;
   links.directory = host.directory;

@@ -24,6 +24,7 @@ struct ServerHostOptions {
   ClusterConfig config;
   ServerId self;
   std::optional<ServerConfig> listen;  // in place of its address in `config`
+  bool compresses = false;             // as in net::LinksOptions
   std::shared_ptr<const crypto::KeyDirectory> directory;
   Bytes seed;                                    // of this server's Ed25519 key
   std::shared_ptr<const crypto::Signer> signer;  // the same key

@@ -58,6 +58,18 @@ void add_peers(const net::LinksStats& links, wire::StatusReply& reply) {
   }
 }
 
+void add_compression(const net::LinksStats& links, wire::StatusReply& reply) {
+  net::CompressionStats sum;
+  for (const net::PeerStats& peer : links.peers) {
+    sum.examined_bytes += peer.compression.examined_bytes;
+    sum.saved_bytes += peer.compression.saved_bytes;
+    sum.rejected_frames += peer.compression.rejected_frames;
+  }
+  wire::add_counter(reply, counters::kCompressionExamined, sum.examined_bytes);
+  wire::add_counter(reply, counters::kCompressionSaved, sum.saved_bytes);
+  wire::add_counter(reply, counters::kCompressionRejected, sum.rejected_frames);
+}
+
 // A faulty peer can delay its answers, so a site's figure is the median of its servers.
 void add_round_trips(const net::LinksStats& links, wire::StatusReply& reply) {
   std::map<SiteId, std::vector<Duration>> by_site;
@@ -135,6 +147,7 @@ void Telemetry::add_status(wire::StatusReply& reply, const net::LinksStats& link
   recovery_.fill(reply);
   add_process_status(reply, links);
   add_round_trips(links, reply);
+  add_compression(links, reply);
   window_.fill(reply);
   if (reply.has_clock()) reply.mutable_clock()->set_own_ms(wall_clock());
   latency_.fill(reply);
