@@ -12,8 +12,6 @@ constexpr std::size_t kFramingBytes = 4;            // the length before each fr
 constexpr std::size_t kMaxBacklogBytes = 32 << 20;  // waiting on one link; more is dropped
 constexpr SiteId kNoSite = ~SiteId{0};              // in the names of a testbed's links
 
-std::size_t frame_bytes(const Frame& frame) { return frame->size() + kFramingBytes; }
-
 bool is_site_data(const Frame& frame) {
   wire::Envelope envelope;
   return envelope.ParseFromString(*frame) && envelope.kind() == wire::KIND_SITE_DATA;
@@ -29,7 +27,10 @@ Network::Network(const ClusterConfig& config, EventQueue& events, Random random,
       transport_(
           config, events,
           [this](ServerId from, const bodies::Output::Send& send) {
-            carry({from, send.to, send.frame, send.stays_behind});
+            const std::size_t saved = transport_.saved_bytes(from, send.to, send.frame);
+            // The size before compression decides, as in net/peer.cc.
+            const bool is_bulk = send.frame->size() >= wire::kBulkBytes;
+            carry({from, send.to, send.frame, send.stays_behind || is_bulk, saved});
           },
           std::move(deliver)),
       deliver_damaged_(std::move(deliver_damaged)),
@@ -38,6 +39,10 @@ Network::Network(const ClusterConfig& config, EventQueue& events, Random random,
     first_of_site_.push_back(first_of_site_.back() + site.members());
   }
   link_of_pair_.resize(first_of_site_.back() * first_of_site_.back());
+}
+
+std::size_t Network::link_bytes(const Carried& carried) {
+  return carried.frame->size() - carried.saved_bytes + kFramingBytes;
 }
 
 bool Network::is_wide(ServerId from, ServerId to) const {
@@ -184,7 +189,7 @@ void Network::change_pace() {
         wait(link, one->first, *arrival);
       } else {
         ++dropped_;
-        link.backlog_bytes -= frame_bytes(carried.frame);
+        link.backlog_bytes -= link_bytes(carried);
         link.waiting.erase(one);
       }
     }
@@ -232,7 +237,7 @@ std::optional<Duration> Network::pass(Link& link, const Carried& carried) {
   const ServerId to = carried.to;
   const bool slow = !slow_.empty() && !spares(from, to);
   const std::size_t times = slow ? std::max(times_slower(from), times_slower(to)) : 1;
-  return occupy(link, from, to, frame_bytes(carried.frame), times, carried.stays_behind);
+  return occupy(link, from, to, link_bytes(carried), times, carried.stays_behind);
 }
 
 std::optional<Duration> Network::occupy(Link& link, ServerId from, ServerId to, std::size_t bytes,
@@ -260,7 +265,7 @@ void Network::carry(const Carried& carried) {
   const ServerId from = carried.from;
   const ServerId to = carried.to;
   Link& link = link_between(from, to);
-  const std::size_t bytes = frame_bytes(carried.frame);
+  const std::size_t bytes = link_bytes(carried);
   if (is_cut(from, to) || link.backlog_bytes + bytes > kMaxBacklogBytes) {
     ++dropped_;
     return;
@@ -300,7 +305,7 @@ void Network::arrive(Link& link, Carried carried, Duration when) {
     if (random_.chance(faults_.spike_ppm)) when += random_.between(Duration(0), faults_.spike);
     carried.damaged = random_.chance(faults_.corrupt_ppm);
   }
-  link.backlog_bytes += frame_bytes(carried.frame);
+  link.backlog_bytes += link_bytes(carried);
   max_backlog_bytes_ = std::max(max_backlog_bytes_, link.backlog_bytes);
   if (carried.damaged) carried.frame = damage(carried.frame);
   if (slow_.empty() && link.waiting.empty()) {
@@ -312,7 +317,7 @@ void Network::arrive(Link& link, Carried carried, Duration when) {
 }
 
 void Network::land(Link& link, const Carried& carried) {
-  link.backlog_bytes -= frame_bytes(carried.frame);
+  link.backlog_bytes -= link_bytes(carried);
   if (is_cut(carried.from, carried.to)) {
     ++dropped_;
     return;

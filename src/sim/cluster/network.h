@@ -99,7 +99,8 @@ class Network {
     ServerId from;
     ServerId to;
     Frame frame;
-    bool stays_behind = false;  // It does not overtake large frames.
+    bool stays_behind = false;    // It does not overtake large frames.
+    std::size_t saved_bytes = 0;  // by compression
     bool damaged = false;
   };
   struct Waiting {
@@ -117,6 +118,7 @@ class Network {
     std::map<std::uint64_t, Waiting> waiting;  // in order; where there are slow links
   };
 
+  static std::size_t link_bytes(const Carried& carried);
   Link& link_between(ServerId from, ServerId to);
   std::pair<LinkName, LinkConfig> describe_link(ServerId from, ServerId to) const;
   Duration route_latency(ServerId from, ServerId to) const;

@@ -72,6 +72,20 @@ TEST_F(NetworkTest, ACutSiteHearsNothingAlsoNotWhatWasUnderWay) {
   EXPECT_EQ(arrivals_.size(), 2U);
 }
 
+TEST_F(NetworkTest, CompressionNeedsTwoSitesAndBothServers) {
+  network_.transport().compress({25, {ServerId{1, 1}}});
+  network_.transport().run_older_program({1, 2});
+  const auto frame = std::make_shared<const Bytes>(Bytes(1000, 'x'));
+  for (const ServerId other : {ServerId{0, 1}, ServerId{1, 1}, ServerId{1, 2}}) {
+    EXPECT_EQ(network_.transport().saved_bytes({0, 0}, other, frame), 0U);
+    EXPECT_EQ(network_.transport().saved_bytes(other, {0, 0}, frame), 0U);
+  }
+  network_.send({0, 0}, {1, 0}, frame);
+  events_.run_until(1s);
+  EXPECT_EQ(arrivals_.size(), 1U);
+  EXPECT_EQ(network_.wide_bytes().at({0, 1}), 254U);
+}
+
 TEST_F(NetworkTest, ACutServerHearsNothing) {
   network_.cut_server({0, 1}, true);
   send({0, 0}, {0, 1});

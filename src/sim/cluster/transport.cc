@@ -1,5 +1,7 @@
 #include "sim/cluster/transport.h"
 
+#include "common/check.h"
+#include "common/probe.h"
 #include "wire/windows.h"
 
 namespace steward::sim {
@@ -55,6 +57,28 @@ void Transport::attack(ServerId server, BodyAttack attack) {
 }
 
 void Transport::end_attack(ServerId server) { hosts_[server].attacker.reset(); }
+
+void Transport::compress(Compression compression) {
+  compression_ = std::move(compression);
+  codec_.emplace();
+}
+
+bool Transport::compresses(ServerId server) const {
+  const auto host = hosts_.find(server);
+  return !compression_.without.contains(server) && (host == hosts_.end() || !host->second.is_older);
+}
+
+std::size_t Transport::saved_bytes(ServerId from, ServerId to, const bodies::FramePtr& frame) {
+  if (!codec_ || from.site == to.site || frame->size() < net::kLeastCompressedBytes ||
+      !compresses(from) || !compresses(to)) {
+    return 0;
+  }
+  if (const auto compressed = codec_->compress(frame); compressed != frame) {
+    STEWARD_CHECK(codec_->expand(*compressed) == *frame);
+    probe<"frame between sites compressed">();
+  }
+  return frame->size() * (100 - compression_.remaining_percent) / 100;
+}
 
 void Transport::send(ServerId from, ServerId to, const bodies::FramePtr& frame) {
   if (frame->size() < bodies::kLeastBodyBytes || !hosts_[from].exchange) {

@@ -7,15 +7,25 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "net/bodies/body_exchange.h"
+#include "net/frame_codec.h"
 #include "sim/attacks/body_attacks.h"
 #include "sim/event_queue.h"
 #include "steward/cluster_config.h"
 
 namespace steward::sim {
+
+// Frames pass through the real codec, but the links carry a fixed share of their size. The real
+// size would make traces depend on the version of the library, and simulated values are mostly
+// padding.
+struct Compression {
+  std::size_t remaining_percent = 100;
+  std::set<ServerId> without = {};  // Their files turn it off.
+};
 
 class Transport {
  public:
@@ -35,6 +45,11 @@ class Transport {
   void attack(ServerId server, BodyAttack attack);
   void end_attack(ServerId server);
 
+  // From now on, frames between sites are compressed, except those of older programs.
+  void compress(Compression compression);
+  // Returns the bytes of this frame that its link does not have to carry.
+  std::size_t saved_bytes(ServerId from, ServerId to, const bodies::FramePtr& frame);
+
   void send(ServerId from, ServerId to, const bodies::FramePtr& frame);
   void arrive(ServerId from, ServerId to, const bodies::FramePtr& frame);
 
@@ -49,6 +64,7 @@ class Transport {
     std::vector<std::pair<ServerId, bodies::FramePtr>> unread;  // while it is paused
   };
 
+  bool compresses(ServerId server) const;
   void perform(ServerId server, bodies::Output output);
   void tick(ServerId server);
   void provoke(ServerId server, ServerId from, BytesView frame);
@@ -58,6 +74,8 @@ class Transport {
   const Carry carry_;
   const Deliver deliver_;
   std::map<ServerId, Host> hosts_;
+  Compression compression_;
+  std::optional<net::FrameCodec> codec_;  // It is set by compress().
 };
 
 }  // namespace steward::sim

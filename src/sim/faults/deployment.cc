@@ -33,6 +33,7 @@ class DeploymentDraw {
 
   void draw() {
     draw_programs();
+    draw_compression();
     if (!exemptions::links_may_differ_from_file(run_.config)) return;
     draw_statement();
     if (options_.faults.storms) draw_changes();
@@ -64,6 +65,19 @@ class DeploymentDraw {
         if (random_.below(2) == 0) out_.older_programs.push_back({site, i});
       }
     }
+  }
+
+  void draw_compression() {
+    if (!chosen("frames between sites are compressed", 8)) return;
+    Compression drawn;
+    drawn.remaining_percent = 20 + random_.below(71);
+    const bool files_differ = random_.below(2) == 0;
+    for (SiteId site = 0; files_differ && site < run_.config.sites.size(); ++site) {
+      for (ServerIndex i = 0; i < run_.config.sites[site].members(); ++i) {
+        if (random_.below(4) == 0) drawn.without.insert(ServerId{site, i});
+      }
+    }
+    out_.compression = std::move(drawn);
   }
 
   void draw_statement() {
@@ -165,6 +179,7 @@ std::vector<std::string> deploy(World& world, const Deployment& deployment) {
                            describe_links(world.config().topology.wide)));
   }
   for (const ServerId id : deployment.older_programs) network.transport().run_older_program(id);
+  if (deployment.compression) network.transport().compress(*deployment.compression);
   for (const LinkChange& change : deployment.link_changes) {
     world.note(fmt::format("from {:.1f} s the links have {}", to_ms(change.at) / 1e3,
                            describe_links(change.links)));

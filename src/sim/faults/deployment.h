@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/cluster/transport.h"
 #include "sim/run.h"
 #include "sim/workloads/overload.h"
 
@@ -29,6 +30,7 @@ struct Deployment {
   std::optional<LinkConfig> true_links = {};  // It is set if the cluster file is wrong about them.
   std::vector<LinkChange> link_changes = {};  // The last one restores the links.
   std::vector<ServerId> older_programs = {};
+  std::optional<Compression> compression = {};
   std::optional<Random> body_attacks = {};
   std::optional<HeavyLoad> burst = {};  // It begins with the first change of the links.
   std::optional<Overrun> overrun = {};  // The run has the phase of checks/overload_bound.h.
