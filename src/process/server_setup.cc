@@ -23,6 +23,7 @@
 #include "process/own_server.h"
 #include "process/server_names.h"
 #include "process/server_number.h"
+#include "process/server_pools.h"
 #include "process/stop_deadline.h"
 #include "process/store_kind.h"
 #include "process/supervised_server.h"
@@ -135,7 +136,7 @@ Result<runtime::ServerHostOptions> read_flags(const ServerFlags& flags) {
   if (const auto listen = parse_listen(flags.listen, 1); !flags.listen.empty() && !listen) {
     return listen.error();
   }
-  options.verify_threads = flags.threads;
+  size_pools(flags.threads, options);
   options.is_frozen = flags.frozen;
   return options;
 }
@@ -402,6 +403,7 @@ class Process {
     const epochs::Epoch& epoch = *seat.epoch;
     log::info("steward {} of cluster {} is listening on {}, data in {}", STEWARD_VERSION,
               epoch.config.name, host.addresses(), flags_.data);
+    log::info("{}", describe_pools(flags_.threads));
     if (own_.invitation && !seat.is_current) {
       log::info("fetching the state, to join site {}", epoch.config.sites[seat.id.site].name);
     } else if (epoch.number > 0 && seat.is_current) {
@@ -547,9 +549,7 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
                 "server does not vote until the peers that could know what it has\n"
                 "forgotten have answered, or have been declared gone (steward gone).\n"
                 "With epoch recovery, a restored site needs `steward cluster readmit`");
-  verb.add_option("--threads", flags.threads, "Number of threads that verify signatures")
-      .between(1, 64)
-      .show_default();
+  verb.add_option("--threads", flags.threads, kThreadsHelp).between(1, 64);
   add_http_option(verb, flags.http);
   add_log_options(verb, flags.log);
 }

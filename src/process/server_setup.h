@@ -23,7 +23,7 @@ struct ServerFlags {
   std::uint32_t site = 0;
   std::uint32_t server = 0;
   TypedServer typed;
-  std::uint32_t threads = 1;
+  std::uint32_t threads = 0;  // With 0, the number follows the processors.
   std::string cache = "64MiB";
   std::string scrub_interval = "24h";
   bool repair = false;

@@ -16,6 +16,8 @@
 #include <random>
 #include <system_error>
 
+#include "common/pool_sizes.h"
+#include "common/processors.h"
 #include "storage/content_sum.h"
 #include "storage/file_tape.h"
 #include "storage/files.h"
@@ -102,7 +104,7 @@ rocksdb::Options make_options(rocksdb::Env* env, const std::string& path,
   // it.
   options.max_bytes_for_level_base = 16 << 20;
   options.target_file_size_base = 8 << 20;
-  options.max_background_jobs = 2;
+  options.max_background_jobs = static_cast<int>(pool_sizes(usable_processors()).compacting);
   options.bytes_per_sync = 1 << 20;  // or the sync of a table stands before those of the log
   options.max_open_files = 128;
   options.paranoid_checks = true;

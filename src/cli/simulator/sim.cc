@@ -8,7 +8,9 @@
 #include <optional>
 
 #include "cli/commands.h"
+#include "common/pool_sizes.h"
 #include "common/probe.h"
+#include "common/processors.h"
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "sim/cluster/flat.h"
@@ -34,7 +36,7 @@ struct Flags {
   double duration_s = 20;
   std::uint32_t users = 4;
   std::uint32_t bad_clients = 0;
-  std::uint32_t jobs = 1;
+  std::uint32_t jobs = 0;  // With 0, the number follows the processors.
   bool calm = false;
   bool byzantine = false;
   bool reconfigure = false;
@@ -177,7 +179,9 @@ int run_range(const Flags& flags, std::vector<sim::Composition> compositions) {
   sweep.options = run_options(flags);
   sweep.first = range->first;
   sweep.last = range->second;
-  sweep.jobs = flags.jobs;
+  sweep.jobs = flags.jobs > 0
+                   ? flags.jobs
+                   : static_cast<std::uint32_t>(pool_sizes(usable_processors()).simulations);
   sweep.print_probes = flags.probes;
   sweep.print_pairs = flags.pairs;
   sweep.replay = [&flags](const sim::Composition& composition, std::uint64_t seed) {
@@ -299,9 +303,10 @@ void add_sim(process::Verb app, int& exit_code) {
   verb.add_flag("--pairs", flags->pairs,
                 "With --seeds, print how many runs have drawn each pair of features")
       .excludes(seed);
-  verb.add_option("--jobs", flags->jobs, "Number of parallel runs, each in its own process")
-      .between(1, 256)
-      .show_default();
+  verb.add_option("--jobs", flags->jobs,
+                  "Number of parallel runs, each in its own process\n"
+                  "(default: half of the usable processors, from 1 to 16)")
+      .between(1, 256);
   verb.add_option("--duration", flags->duration_s, "Seconds of virtual time under load and faults")
       .between(0.1, 86400.0)
       .show_default();
