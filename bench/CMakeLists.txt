@@ -24,7 +24,7 @@ target_link_libraries(audit_bench PRIVATE steward_options steward_service fmt::f
 add_executable(script_cost script_cost.cc)
 target_link_libraries(script_cost PRIVATE steward_options steward_service fmt::fmt)
 
-add_executable(peer_load peers/etcd.cc peers/load.cc peers/redis.cc)
+add_executable(peer_load peers/etcd.cc peers/load.cc peers/plan.cc peers/redis.cc peers/values.cc)
 target_include_directories(peer_load PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(peer_load PRIVATE steward_options steward_common fmt::fmt PkgConfig::nghttp2
   protobuf::libprotobuf-lite)

@@ -7,6 +7,7 @@
 
 #include "common/check.h"
 #include "peers/speaker.h"
+#include "peers/values.h"
 
 namespace steward::bench {
 namespace {
@@ -21,19 +22,20 @@ nghttp2_nv header(BytesView name, BytesView value) {
 }
 
 // A PutRequest or a RangeRequest.
-void encode(bool writes, BytesView key, Bytes& into) {
+void encode(const Request& request, bool serializable, Bytes& into) {
   using Format = google::protobuf::internal::WireFormatLite;
   enum { kKey = 1, kValue = 2, kSerializable = 7 };
   google::protobuf::io::StringOutputStream stream(&into);
   google::protobuf::io::CodedOutputStream out(&stream);
-  Format::WriteBytes(kKey, Bytes(key), &out);
-  writes ? Format::WriteBytes(kValue, Bytes(kValueBytes, 'v'), &out)
-         : Format::WriteBool(kSerializable, true, &out);
+  Format::WriteBytes(kKey, request.key, &out);
+  if (!request.value.empty()) Format::WriteBytes(kValue, request.value, &out);
+  if (serializable) Format::WriteBool(kSerializable, true, &out);
 }
 
 class Etcd final : public Speaker {
  public:
-  explicit Etcd(bool writes) : writes_(writes) {
+  explicit Etcd(const Plan& plan)
+      : writes_(plan.writes), serializable_(!plan.writes && !plan.linearizable) {
     nghttp2_session_callbacks* callbacks = nullptr;
     STEWARD_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
@@ -44,7 +46,7 @@ class Etcd final : public Speaker {
   }
   ~Etcd() override { nghttp2_session_del(session_); }
 
-  void ask(BytesView key, Bytes& out) override {
+  void ask(const Request& request, Bytes& out) override {
     const nghttp2_nv headers[] = {
         header(":method", "POST"),
         header(":scheme", "http"),
@@ -57,23 +59,25 @@ class Etcd final : public Speaker {
         nghttp2_submit_request(session_, nullptr, headers, std::size(headers), &body, nullptr);
     STEWARD_CHECK(stream > 0);
     Bytes message;
-    encode(writes_, key, message);
+    encode(request, serializable_, message);
+    calls_[stream].due = request.due;
     append_u8(calls_[stream].body, 0);  // not compressed
     append_framed(calls_[stream].body, message);
     drain(out);
   }
 
-  int hear(BytesView in, Bytes& out) override {
+  std::vector<double> hear(BytesView in, Bytes& out) override {
     STEWARD_CHECK(nghttp2_session_mem_recv(session_, reinterpret_cast<const Byte*>(in.data()),
                                            in.size()) >= 0);
     drain(out);
-    return std::exchange(whole_, 0);
+    return std::exchange(answered_, {});
   }
 
  private:
   struct Call {
     Bytes body;  // yet to be sent
     std::size_t heard = 0;
+    double due = 0;
   };
 
   void drain(Bytes& out) {
@@ -100,19 +104,21 @@ class Etcd final : public Speaker {
   // A call that has failed has no message.
   static int on_close(nghttp2_session*, int stream, std::uint32_t, void* self) {
     Etcd& etcd = *static_cast<Etcd*>(self);
-    STEWARD_CHECK(etcd.calls_.extract(stream).mapped().heard > (etcd.writes_ ? 0 : kValueBytes));
-    ++etcd.whole_;
+    const Call call = std::move(etcd.calls_.extract(stream).mapped());
+    STEWARD_CHECK(call.heard > (etcd.writes_ ? 0 : kValueBytes));
+    etcd.answered_.push_back(call.due);
     return 0;
   }
 
   const bool writes_;
+  const bool serializable_;
   nghttp2_session* session_ = nullptr;
   std::map<int, Call> calls_;
-  int whole_ = 0;
+  std::vector<double> answered_;
 };
 
 }  // namespace
 
-std::unique_ptr<Speaker> speak_etcd(bool writes) { return std::make_unique<Etcd>(writes); }
+std::unique_ptr<Speaker> speak_etcd(const Plan& plan) { return std::make_unique<Etcd>(plan); }
 
 }  // namespace steward::bench

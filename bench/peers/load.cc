@@ -2,7 +2,7 @@
 // were answered, in how many seconds, and the 50th, 99th and 99.9th percentile of their waits in
 // ms.
 //
-// With a rate, requests are due at fixed times and wait from then on, also while all connections
+// With a rate, requests are due at set times and wait from then on, also while all connections
 // are busy: a stall counts for all that it has held up (no coordinated omission).
 #include <fmt/format.h>
 #include <netinet/in.h>
@@ -15,36 +15,42 @@
 #include <array>
 #include <chrono>
 #include <deque>
+#include <random>
+#include <utility>
 #include <vector>
 
 #include "common/check.h"
+#include "peers/plan.h"
 #include "peers/speaker.h"
+#include "peers/values.h"
 
 namespace steward::bench {
 namespace {
 
-constexpr int kKeys = 1000;
+constexpr std::size_t kKeys = 1000;
 
-struct Plan {
-  bool etcd;
-  int port;
-  bool writes;
-  int connections;
-  int depth;  // requests that each sends at once
-  double seconds;
-  double rate;       // requests a second; 0: as they are answered
-  std::string user;  // Unless it is empty, connections log in as this user, who has no password.
-};
+// Given their number, the arrivals of a Poisson process are independent and uniform. The seed is
+// fixed, so that every store meets the same bursts.
+std::vector<double> poisson_arrivals(double rate, double seconds) {
+  std::vector<double> times(std::max<std::size_t>(1, static_cast<std::size_t>(rate * seconds)));
+  std::mt19937_64 generator(1);
+  std::uniform_real_distribution<double> uniform(0, seconds);
+  for (double& one : times) one = uniform(generator);
+  std::ranges::sort(times);
+  return times;
+}
 
 class Load {
  public:
-  explicit Load(const Plan& plan) : plan_(plan) {
-    for (int i = 0; i < plan.connections; ++i) connect();
+  explicit Load(Plan plan) : plan_(std::move(plan)) {
+    if (plan_.poisson) arrivals_ = poisson_arrivals(plan_.rate, plan_.seconds);
+    for (std::size_t i = 0; i < plan_.connections; ++i)
+      connect(plan_.ports[i % plan_.ports.size()]);
   }
 
   void run() {
     begun_ = std::chrono::steady_clock::now();
-    while (goes_on() || idle_.size() < connections_.size()) {
+    while (goes_on() || answered_ < asked_) {
       while (goes_on() && !idle_.empty() && (plan_.rate == 0 || next_due() <= now())) ask();
       listen();
     }
@@ -60,25 +66,26 @@ class Load {
   struct Connection {
     int socket;
     std::unique_ptr<Speaker> speaker;
-    int open = 0;
-    double due = 0;
+    std::size_t open = 0;
   };
 
   double now() const {
     return std::chrono::duration<double>(std::chrono::steady_clock::now() - begun_).count();
   }
-  double next_due() const { return plan_.rate == 0 ? now() : asked_ / plan_.rate; }
+  double next_due() const {
+    if (plan_.poisson) return asked_ < arrivals_.size() ? arrivals_[asked_] : plan_.seconds;
+    return plan_.rate == 0 ? now() : static_cast<double>(asked_) / plan_.rate;
+  }
   bool goes_on() const { return next_due() < plan_.seconds || asked_ == 0; }
 
-  void connect() {
+  void connect(std::uint16_t port) {
     const int socket = ::socket(AF_INET, SOCK_STREAM, 0);
-    const sockaddr_in to{
-        AF_INET, htons(static_cast<std::uint16_t>(plan_.port)), {htonl(INADDR_LOOPBACK)}, {}};
+    const sockaddr_in to{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
     STEWARD_CHECK(::connect(socket, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0);
     const int on = 1;
     ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     if (!plan_.user.empty()) log_in(socket);
-    connections_.push_back({socket, (plan_.etcd ? speak_etcd : speak_redis)(plan_.writes)});
+    connections_.push_back({socket, (plan_.etcd ? speak_etcd : speak_redis)(plan_)});
     epoll_event event{EPOLLIN, {idle_.emplace_back(&connections_.back())}};
     STEWARD_CHECK(::epoll_ctl(poll_, EPOLL_CTL_ADD, socket, &event) == 0);
   }
@@ -94,10 +101,18 @@ class Load {
   void ask() {
     Connection& one = *idle_.front();
     idle_.pop_front();
-    one.due = next_due();
-    for (; one.open < plan_.depth; ++one.open)
-      one.speaker->ask(fmt::format("key:{}", asked_++ % kKeys), out_);
+    if (plan_.shared) idle_.push_back(&one);
+    const double due = next_due();
+    for (std::size_t i = 0; i < plan_.depth; ++i) {
+      one.speaker->ask({fmt::format("key:{}", asked_++ % kKeys), next_value(), due}, out_);
+    }
+    one.open += plan_.depth;
     send(one);
+  }
+
+  Bytes next_value() {
+    if (!plan_.writes) return {};
+    return plan_.random ? values_.random() : values_.json();
   }
 
   void send(const Connection& one) {
@@ -116,20 +131,29 @@ class Load {
       Connection& one = *static_cast<Connection*>(event->data.ptr);
       const ssize_t size = ::read(one.socket, in_.data(), in_.size());
       STEWARD_CHECK(size > 0);
-      const int whole = one.speaker->hear({in_.data(), static_cast<std::size_t>(size)}, out_);
+      const BytesView heard(in_.data(), static_cast<std::size_t>(size));
+      for (const double due : one.speaker->hear(heard, out_)) count_answer(one, due);
       send(one);
-      if (whole == 0 || (one.open -= whole) > 0) continue;
-      waits_.push_back(now() - one.due);
-      idle_.push_back(&one);
     }
+  }
+
+  // A pipeline has one wait, which ends with its last answer.
+  void count_answer(Connection& one, double due) {
+    ++answered_;
+    --one.open;
+    if (plan_.shared || one.open == 0) waits_.push_back(now() - due);
+    if (!plan_.shared && one.open == 0) idle_.push_back(&one);
   }
 
   const Plan plan_;
   const int poll_ = ::epoll_create1(0);
   std::chrono::steady_clock::time_point begun_;
   std::deque<Connection> connections_;
-  std::deque<Connection*> idle_;
-  int asked_ = 0;
+  std::deque<Connection*> idle_;  // These may send. A shared connection always may.
+  Values values_;
+  std::vector<double> arrivals_;  // in seconds, with --poisson
+  std::size_t asked_ = 0;
+  std::size_t answered_ = 0;
   std::vector<double> waits_;  // in seconds
   std::array<char, 64 << 10> in_{};
   Bytes out_;
@@ -139,16 +163,11 @@ class Load {
 }  // namespace steward::bench
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> words(argv + 1, argv + argc);
-  if (words.size() != 7 && words.size() != 8) {
-    fmt::print(
-        stderr,
-        "usage: peer_load redis|etcd PORT writes|reads CONNECTIONS DEPTH SECONDS RATE [USER]\n");
+  const auto plan = steward::bench::parse_plan(std::vector<std::string>(argv + 1, argv + argc));
+  if (!plan) {
+    fmt::print(stderr, "{}", steward::bench::kUsage);
     return 1;
   }
   ::prctl(PR_SET_TIMERSLACK, 1);  // waking late would count against the store
-  steward::bench::Load({words[0] == "etcd", std::stoi(words[1]), words[2] == "writes",
-                        std::stoi(words[3]), std::stoi(words[4]), std::stod(words[5]),
-                        std::stod(words[6]), words.size() == 8 ? words[7] : ""})
-      .run();
+  steward::bench::Load(*plan).run();
 }

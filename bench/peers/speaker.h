@@ -3,23 +3,29 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "common/bytes.h"
+#include "peers/plan.h"
 
 namespace steward::bench {
 
-inline constexpr std::size_t kValueBytes = 200;
+struct Request {
+  Bytes key;       // Each key that is read has been written.
+  Bytes value;     // It is empty in a read.
+  double due = 0;  // in seconds since the run began
+};
 
 class Speaker {
  public:
   virtual ~Speaker() = default;
-  // Appends to `out`. Each key that is read has been written.
-  virtual void ask(BytesView key, Bytes& out) = 0;
-  // How many answers have become whole.
-  virtual int hear(BytesView in, Bytes& out) = 0;
+  // Appends to `out`.
+  virtual void ask(const Request& request, Bytes& out) = 0;
+  // Returns the `due` of each request whose answer has become whole.
+  virtual std::vector<double> hear(BytesView in, Bytes& out) = 0;
 };
 
-std::unique_ptr<Speaker> speak_redis(bool writes);
-std::unique_ptr<Speaker> speak_etcd(bool writes);  // gRPC; reads are serializable
+std::unique_ptr<Speaker> speak_redis(const Plan& plan);
+std::unique_ptr<Speaker> speak_etcd(const Plan& plan);  // gRPC, whose answers come in any order
 
 }  // namespace steward::bench

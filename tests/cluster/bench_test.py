@@ -59,8 +59,12 @@ class Bench(unittest.TestCase):
         said, rows = self.bench("wide")
         self.assertGreaterEqual(float(re.findall(r"They had ([\d.]+) ms", said)[0]), 100)
         self.assertEqual([(row["Connections"], row["Client's site"]) for row in rows
-                          if row["Store"] == "Steward"],
-                         [("1", "leader"), ("1", "other"), ("64", "leader"), ("256", "leader")])
+                          if row["Store"] == "Steward" and row["Load"] == "one write each"],
+                         [("1", "leader"), ("1", "other"), ("64", "leader"), ("256", "leader"), ("256", "all")])
+        measured = {(row["Store"], row["Load"]) for row in rows}
+        self.assertLessEqual({("Steward", "100/s, pool"), ("Steward", "100/s, shared")}, measured)
+        for store in ("Steward", "Steward protocol"):
+            self.assertLessEqual({(store, "full links, JSON"), (store, "full links, random")}, measured)
         for row in rows:
             self.assertGreaterEqual(float(row["Median"].removesuffix(" ms")), 100, row)
 

@@ -32,14 +32,19 @@ class Load(NamedTuple):
     kind: str
     connections: int
     depth: int = 1
+    options: tuple[str, ...] = ()  # of the load generator; bench/peers/plan.h explains them
+
+    def is_linearizable(self) -> bool:
+        return "--linearizable" in self.options
 
     def name(self) -> str:
         pipelines = f", pipelines of {self.depth}" if self.depth > 1 else ""
-        return f"{self.kind}, {self.connections}{pipelines}"
+        return f"{'linearizable ' if self.is_linearizable() else ''}{self.kind}, {self.connections}{pipelines}"
 
 
 LOADS = [*(Load(kind, count) for kind in ("writes", "reads") for count in (1, 64, 256)),
          Load("reads", 64, 16)]
+LINEARIZABLE_LOADS = [Load("reads", count, options=("--linearizable",)) for count in (1, 64)]
 
 
 class Store(NamedTuple):
@@ -48,6 +53,7 @@ class Store(NamedTuple):
     port: int
     servers: list[int]  # their process ids
     user: str = ""  # as whom the connections log in
+    more_ports: tuple[int, ...] = ()  # The connections take `port` and these in turn.
 
 
 class Run(NamedTuple):
@@ -171,7 +177,9 @@ def run(driver: Path, store: Store, load: Load, seconds: float, rate: float = 0,
         under: Sequence[str] = ()) -> Run:
     """`under` is a command that runs the load generator."""
     before = sum(map(cpu_seconds_of, store.servers))
-    command = [str(word) for word in (driver, store.protocol, store.port, *load, seconds, rate)]
+    ports = ",".join(map(str, (store.port, *store.more_ports)))
+    command = [str(word) for word in (driver, store.protocol, ports, load.kind, load.connections,
+                                      load.depth, seconds, rate, *load.options)]
     if store.user:
         command.append(store.user)
     done = subprocess.run([*under, *command], capture_output=True, text=True, check=False)
@@ -187,10 +195,12 @@ def fill(driver: Path, store: Store) -> None:
     run(driver, store, Load("writes", 64), seconds=1, rate=KEYS)
 
 
-def median_runs(driver: Path, stores: list[Store], load: Load, seconds: float) -> list[Run]:
-    """For each store, the run with the median rate."""
-    rounds = [[run(driver, store, load, seconds) for store in stores] for _ in range(ROUNDS)]
-    return [sorted(runs)[ROUNDS // 2] for runs in zip(*rounds)]
+def median_runs(driver: Path, stores: list[Store], load: Load, seconds: float,
+                rate: float = 0) -> list[Run]:
+    """For each store, the run with the median rate. If `rate` sets that, the median wait decides."""
+    rounds = [[run(driver, store, load, seconds, rate) for store in stores] for _ in range(ROUNDS)]
+    return [sorted(runs, key=lambda one: one.waits_ms[0] if rate else one.rate)[ROUNDS // 2]
+            for runs in zip(*rounds)]
 
 
 def compare(driver: Path, stores: list[Store], load: Load, seconds: float) -> Comparison:
@@ -202,6 +212,14 @@ def compare(driver: Path, stores: list[Store], load: Load, seconds: float) -> Co
             for store, one in zip(stores, medians)}
 
 
+def compare_linearizable(driver: Path, etcd: Store, steward: Store,
+                         seconds: float) -> dict[Load, Comparison]:
+    """The gateway's reads stay linearizable afterwards."""
+    with Redis(HOST, steward.port, PATIENCE_S) as redis:
+        redis.command("CONFIG", "SET", "steward-read", "linearizable")
+    return {load: compare(driver, [etcd, steward], load, seconds) for load in LINEARIZABLE_LOADS}
+
+
 def measure(steward: Path, driver: Path, seconds: float, with_rules: bool) -> dict[Load, Comparison]:
     with tempfile.TemporaryDirectory(prefix="steward-peers-") as directory, ExitStack() as stack:
         stores = [start_etcd(stack, directory), start_steward(stack, directory, steward),
@@ -211,6 +229,7 @@ def measure(steward: Path, driver: Path, seconds: float, with_rules: bool) -> di
         for store in stores:
             fill(driver, store)
         results = {load: compare(driver, stores, load, seconds) for load in LOADS}
+        results |= compare_linearizable(driver, stores[0], stores[1], seconds)
     return results
 
 

@@ -8,22 +8,23 @@ from pathlib import Path
 
 from demolib import peers
 from demolib.cluster import LATENCY_MS, Cluster, ClusterError, free_ports
-from demolib.peers import HOST, Load, Store
+from demolib.peers import HOST, Comparison, Store
 from demolib.relay import Relay, measure_link
+from demolib.wide_loads import FULL, LIGHT, WideLoad, row
 
 SITES = 3
 MBITS = 10
-HEAD = ["Connections", "Client's site", "Store", "Writes/s", "Median", "99th percentile",
-        "CPU time per 1000 writes"]
-LOADS = [(1, "leader"), (1, "other"), (64, "leader"), (256, "leader")]
+STORE_NAMES = {"paxos": "Steward", "steward": "Steward protocol"}  # by the `wide` of the cluster file
 # etcd's guide to tuning asks for a heartbeat of one round trip, and an election timeout of at least ten.
 ETCD_TIMEOUTS = [f"--heartbeat-interval={2 * LATENCY_MS}", f"--election-timeout={40 * LATENCY_MS}"]
 
-Entrances = dict[str, Store]  # one store, as the clients of the "leader" site and of an "other" see it
+# One store, as it appears to clients at the "leader" site, at an "other" one, and at "all" sites.
+Entrances = dict[str, Store]
 
 
-def entrances(store: Store, other_port: int) -> Entrances:
-    return {"leader": store, "other": store._replace(port=other_port)}
+def entrances(store: Store, other_ports: list[int]) -> Entrances:
+    return {"leader": store, "other": store._replace(port=other_ports[0]),
+            "all": store._replace(more_ports=tuple(other_ports))}
 
 
 def start_etcd(stack: ExitStack, directory: str, relay: Relay) -> Entrances:
@@ -33,7 +34,7 @@ def start_etcd(stack: ExitStack, directory: str, relay: Relay) -> Entrances:
     for site, pid in enumerate(pids):
         relay.place(pid, site)
     leader = peers.wait_for_port("etcd", clients, peers.leads_etcd)
-    return entrances(Store("etcd", "etcd", leader, pids), min(set(clients) - {leader}))
+    return entrances(Store("etcd", "etcd", leader, pids), sorted(set(clients) - {leader}))
 
 
 def start_steward(cluster: Cluster, relay: Relay) -> Entrances:
@@ -57,34 +58,58 @@ def start_steward(cluster: Cluster, relay: Relay) -> Entrances:
     ports = [peers.wait_for_port("Steward", [port], peers.takes_writes)
              for port in cluster.gateway_ports]
     pids = [cluster.pid(*server) for server in cluster.live_servers()]
-    return entrances(Store("Steward", "redis", ports[0], pids), ports[1])
+    return entrances(Store(STORE_NAMES[cluster.wide], "redis", ports[0], pids), ports[1:])
 
 
-def check_leaders(cluster: Cluster, stores: list[Entrances]) -> None:
+def make_cluster(steward: Path, directory: str, protocol: str) -> Cluster:
+    return Cluster(steward, tempfile.mkdtemp(dir=directory), protocol, "pbft", sites=SITES, shaped=False,
+                   topology=[f'wide_latency = "{LATENCY_MS}ms"', f'wide_rate = "{MBITS}Mbit/s"'])
+
+
+def has_first_leaders(cluster: Cluster, stores: list[Entrances]) -> bool:
     etcd = [store["leader"].port for store in stores if store["leader"].protocol == "etcd"]
-    if any(one.wide_view for one in cluster.status().values()) or not all(map(peers.leads_etcd, etcd)):
+    return not any(one.wide_view for one in cluster.status().values()) and all(map(peers.leads_etcd, etcd))
+
+
+def compare(driver: Path, stores: list[Entrances], wide: WideLoad, seconds: float) -> Comparison:
+    entered = [store[wide.site] for store in stores]
+    names = [store.name for store in entered]
+    print(f"bench: {' and '.join(names)}: {wide.name}, {wide.load.connections}, {wide.site}", file=sys.stderr)
+    return dict(zip(names, peers.median_runs(driver, entered, wide.load, seconds, wide.rate)))
+
+
+def measure_cluster(driver: Path, cluster: Cluster, stores: list[Entrances], seconds: float,
+                    notes: list[str]) -> dict[WideLoad, Comparison]:
+    """Full links come last, so that their backlog cannot disturb the other loads."""
+    results = {wide: compare(driver, stores, wide, seconds) for wide in LIGHT
+               if wide.both_protocols or cluster.wide != "steward"}
+    if not has_first_leaders(cluster, stores):
         raise ClusterError("a leader was replaced during the measurement; repeat it on an idle machine")
+    results |= {wide: compare(driver, stores, wide, seconds) for wide in FULL}
+    if not has_first_leaders(cluster, stores):
+        names = " or ".join(store["leader"].name for store in stores)
+        notes.append(f"The leader of {names} was replaced while the links were full, so do not rely on "
+                     "those rows.")
+    return results
 
 
 def measure(steward: Path, driver: Path, seconds: float) -> tuple[list[list[str]], list[str]]:
-    """The rows under HEAD, and notes about them."""
+    """The rows under wide_loads.HEAD, and notes about them. The default protocols take turns with etcd.
+    The Steward protocol runs afterwards, so that only twelve servers share the processors."""
     with tempfile.TemporaryDirectory(prefix="steward-wide-") as directory, ExitStack() as stack:
         relay = Relay(stack, SITES, LATENCY_MS / 1e3, MBITS * 1e6)
         round_trip_s, bits_per_s = measure_link(relay)
         notes = [f"The links should have a round trip of {2 * LATENCY_MS} ms and {MBITS} Mbit/s. "
                  f"They had {round_trip_s * 1e3:.1f} ms and {bits_per_s / 1e6:.2f} Mbit/s."]
-        stores = [start_etcd(stack, directory, relay)] if peers.has_etcd(notes) else []
-        cluster = Cluster(steward, directory, "paxos", "pbft", sites=SITES, shaped=False, topology=[
-            f'wide_latency = "{LATENCY_MS}ms"', f'wide_rate = "{MBITS}Mbit/s"'])
-        stack.callback(cluster.stop)
-        stores.append(start_steward(cluster, relay))
-        rows = []
-        for connections, site in LOADS:
-            print(f"bench: writes, {connections}, at the {site} site", file=sys.stderr)
-            entered = [store[site] for store in stores]
-            runs = peers.median_runs(driver, entered, Load("writes", connections), seconds)
-            rows += [[str(connections), site, store.name, f"{run.rate:.1f}",
-                      *(f"{wait:.1f} ms" for wait in run.waits_ms[:2]), f"{run.cpu_s:.3f} s"]
-                     for store, run in zip(entered, runs)]
-        check_leaders(cluster, stores)
-    return rows, notes
+        results: dict[WideLoad, Comparison] = {wide: {} for wide in LIGHT + FULL}
+        for protocol in STORE_NAMES:
+            with ExitStack() as running:
+                with_etcd = protocol == "paxos" and peers.has_etcd(notes)
+                stores = [start_etcd(running, directory, relay)] if with_etcd else []
+                cluster = make_cluster(steward, directory, protocol)
+                running.callback(cluster.stop)
+                stores.append(start_steward(cluster, relay))
+                for wide, runs in measure_cluster(driver, cluster, stores, seconds, notes).items():
+                    results[wide] |= runs
+    return [row(wide, name, run, runs.get("etcd"))
+            for wide, runs in results.items() for name, run in runs.items()], notes
