@@ -21,12 +21,6 @@ bool is_anothers(const wire::Reply& reply, const Options& options) {
   return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
 }
 
-// Nothing can be ordered then, but the executors converge. A read is therefore repeated until its
-// deadline, and each round lasts a whole timeout.
-bool has_only_executors(const Servers& servers) {
-  return !servers.connected().empty() && !servers.best(0, {});
-}
-
 }  // namespace
 
 Client::Client(Options options)
@@ -40,44 +34,38 @@ Client::Client(Options options)
       probed_(options_.trust.servers(), 0),
       informed_(options_.origin.empty()) {}
 
-void Client::submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed) {
-  if (const auto id = admit(std::move(payload), token, deadline, out)) {
-    requests_.at(*id).packed = packed;
-    order(*id, requests_.at(*id), out);
-  }
-}
-
-void Client::raise_rules(std::uint32_t rules, Bytes epoch_id, Token token, Duration deadline,
-                         Output& out) {
-  const auto id = admit(std::move(epoch_id), token, deadline, out);
-  if (!id) return;
-  requests_.at(*id).raise_rules = rules;
-  order(*id, requests_.at(*id), out);
-}
-
-void Client::restore(Bytes step, Token token, Duration deadline, Output& out) {
-  const auto id = admit(std::move(step), token, deadline, out);
-  if (!id) return;
-  requests_.at(*id).restores = true;
-  order(*id, requests_.at(*id), out);
-}
-
-void Client::reconfigure(Bytes step, Token token, Duration deadline, Output& out) {
-  const auto id = admit(std::move(step), token, deadline, out);
-  if (!id) return;
-  requests_.at(*id).reconfigures = true;
-  order(*id, requests_.at(*id), out);
+void Client::begin_update(Request request, Duration deadline, Output& out) {
+  if (const auto id = admit(std::move(request), deadline, out)) order(*id, requests_.at(*id), out);
 }
 
 void Client::query(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
                    Output& out, bool packed) {
-  const auto id = admit(std::move(payload), token, deadline, out);
+  const auto id =
+      admit(Request::read(token, std::move(payload), packed, min_sequence), deadline, out);
   if (!id) return;
-  Request& request = requests_.at(*id);
-  request.is_query = request.is_read = true;
-  request.min_sequence = min_sequence;
-  request.packed = packed;
-  begin_read(*id, request, out);
+  requests_.at(*id).is_query = true;
+  begin_read(*id, requests_.at(*id), out);
+}
+
+void Client::query_linearizable(Bytes payload, Sequence min_sequence, Token token,
+                                Duration deadline, Output& out, bool packed) {
+  const auto id =
+      admit(Request::read(token, std::move(payload), packed, min_sequence), deadline, out);
+  if (!id) return;
+  if (!tries_quorum_reads()) return order(*id, requests_.at(*id), out);
+  wire::ClientMessage message = query_message(*id, requests_.at(*id));
+  quorum_reads_.begin(*id, std::move(*message.mutable_query()), {options_, servers_, out});
+}
+
+void Client::end_quorum_read(RequestId id, std::optional<QuorumReads::Outcome> outcome,
+                             Output& out) {
+  if (!outcome) return;
+  for (const ServerIndex server : outcome->liars) ++lies_[server];
+  auto& answer = outcome->answer;
+  if (answer) return complete(id, std::move(answer->result), answer->sequence, out);
+  quorum_reads_.forget(id);
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
+  order(id, requests_.at(id), out);
 }
 
 void Client::begin_read(RequestId id, Request& request, Output& out) {
@@ -96,17 +84,15 @@ void Client::begin_waiting_reads(Output& out) {
   }
 }
 
-std::optional<RequestId> Client::admit(Bytes payload, Token token, Duration deadline, Output& out) {
+std::optional<RequestId> Client::admit(Request request, Duration deadline, Output& out) {
   if (requests_.size() >= options_.max_outstanding) {
     out.completions.push_back(
-        {token, Error{ErrorCode::kUnavailable, "too many requests are under way"}, 0});
+        {request.token, Error{ErrorCode::kUnavailable, "too many requests are under way"}, 0});
     return std::nullopt;
   }
   const RequestId id = next_request_++;
-  Request& request = requests_[id];
-  request.token = token;
-  request.payload = std::move(payload);
   payload_bytes_ += request.payload.size();
+  requests_.emplace(id, std::move(request));
   out.timers.push_back({timer_of(id, TimerKind::kDeadline), deadline});
   return id;
 }
@@ -185,11 +171,6 @@ void Client::send_copies(RequestId id, Request& request, ServerList to, Output& 
   request.evidence.copy_sent(next_request_);
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
   if (!to.empty()) out.sends.push_back({std::move(to), *request.signed_message, id});
-}
-
-// An executor passes nothing on, so an update that only executors have is not under way.
-void Client::note_sent(Request& request, ServerIndex to) const {
-  if (options_.trust.takes_updates(to)) request.sent_to.insert(to);
 }
 
 void Client::not_sent(RequestId update, ServerIndex to) {
@@ -345,7 +326,7 @@ void Client::query_is_late(RequestId id, Request& request, Output& out) {
   for (const ServerIndex server : servers_.connected()) {
     if (!request.answers.contains(server)) servers_.await(server);
   }
-  if (++request.attempts < kQueryAttempts || has_only_executors(servers_)) {
+  if (++request.attempts < kQueryAttempts || servers_.has_only_executors()) {
     request.attempts %= kQueryAttempts;
     send_query(id, request, out);
   } else {
@@ -363,6 +344,7 @@ void Client::timer_fired(TimerId timer, Output& out) {
     if (after) out.timers.push_back({kForgiveTimer, after});
   }
   if (timer == kSignalTimer) signals_.on_timer({options_, servers_, out});
+  if (timer == kQuorumReadsTimer) quorum_reads_.forget_timeouts();
   const RequestId id = timer / 2;
   const auto found = requests_.find(id);
   if (found == requests_.end()) return;
@@ -373,6 +355,8 @@ void Client::timer_fired(TimerId timer, Output& out) {
                                 ? "not enough sites agreed in time"
                                 : "not enough servers of the site agreed in time";
     complete(id, harmless ? Error{ErrorCode::kUnavailable, why} : unknown_outcome(why), 0, out);
+  } else if (quorum_reads_.has(id)) {
+    end_quorum_read(id, quorum_reads_.on_timer(id, {options_, servers_, out}), out);
   } else if (request.is_query) {
     query_is_late(id, request, out);
   } else if (!uninformed_.contains(id)) {
@@ -468,9 +452,12 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
     return signals_.on_reply(from, wait->signal, reply, {options_, servers_, out});
   }
   if (reply.id() >= wire::kProbeIds) return probe_answered(from, reply, out);
-  const auto found = requests_.find(reply.id() / kQueryAttempts);
+  const RequestId id = reply.id() / kQueryAttempts;
+  if (quorum_reads_.has(id)) {
+    return end_quorum_read(id, quorum_reads_.on_reply(from, reply, {options_, servers_, out}), out);
+  }
+  const auto found = requests_.find(id);
   if (found == requests_.end() || !found->second.is_query || !floor_.sequence()) return;
-  const RequestId id = found->first;
   Request& request = found->second;
   if (reply.id() != query_id(id, request.attempts) || !receipts_.covers(from, reply)) return;
   const bool again = request.answers.contains(from);  // which must not put the timer off
@@ -494,7 +481,7 @@ void Client::query_reply_received(ServerIndex from, const wire::QueryReply& repl
   };
   const auto& all = servers_.connected();
   if (!again && round_is_over(request) && std::none_of(all.begin(), all.end(), awaited) &&
-      !has_only_executors(servers_)) {
+      !servers_.has_only_executors()) {
     out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_pause});
   }
 }
@@ -531,6 +518,7 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
   out.completions.push_back({found->second.token, std::move(result), sequence});
   payload_bytes_ -= found->second.payload.size();
   uninformed_.erase(id);
+  quorum_reads_.forget(id);
   requests_.erase(found);
 }
 
@@ -562,6 +550,8 @@ void Client::connected(ServerIndex server, Output& out) {
 
 void Client::change_servers(const Options& cluster) {
   options_.trust = cluster.trust;
+  options_.epoch = cluster.epoch;
+  options_.quorum_timeout = cluster.quorum_timeout;
   options_.retry = cluster.retry;
   options_.query_timeout = cluster.query_timeout;
   if (options_.few_timeout > Duration(0)) options_.few_timeout = cluster.few_timeout;
@@ -571,6 +561,7 @@ void Client::change_servers(const Options& cluster) {
   lies_.assign(options_.trust.servers(), 0);
   probed_.assign(options_.trust.servers(), 0);
   signals_.change_servers();
+  quorum_reads_.change_servers();
   said_rules_.clear();
   standings_.clear();
   for (auto& [id, request] : requests_) {

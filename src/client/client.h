@@ -15,9 +15,11 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "client/answers.h"
+#include "client/quorum_reads.h"
 #include "client/read_floor.h"
 #include "client/receipts.h"
 #include "client/refusals.h"
@@ -59,6 +61,9 @@ struct Options {
   std::size_t max_outstanding = 1024;
   ReadReceipt read_receipt = {};  // needed where a site has executors
   Sequence epoch_start = 0;       // the position at which the cluster's epoch began
+  std::uint32_t epoch = 0;        // its number
+  // For each round of a quorum read. It is 0 if the configuration allows no such reads.
+  Duration quorum_timeout{0};
 };
 
 struct Send {
@@ -103,16 +108,33 @@ class Client {
 
   // Both complete with `token` exactly once, at the latest after `deadline`; at once with
   // kUnavailable when max_outstanding requests are under way. `packed`: wire/pack.h.
-  void submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false);
+  void submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false) {
+    begin_update({.token = token, .payload = std::move(payload), .packed = packed}, deadline, out);
+  }
   // An operator's: from there on the cluster follows these rules, or newer ones if it does already.
   void raise_rules(std::uint32_t rules, Bytes epoch_id, Token token, Duration deadline,
-                   Output& out);
+                   Output& out) {
+    begin_update({.token = token, .payload = std::move(epoch_id), .raise_rules = rules}, deadline,
+                 out);
+  }
   // An operator's: `step` is a RestoreStep.
-  void restore(Bytes step, Token token, Duration deadline, Output& out);
+  void restore(Bytes step, Token token, Duration deadline, Output& out) {
+    begin_update({.token = token, .payload = std::move(step), .restores = true}, deadline, out);
+  }
   // An operator's: `step` is a ChangeStep.
-  void reconfigure(Bytes step, Token token, Duration deadline, Output& out);
+  void reconfigure(Bytes step, Token token, Duration deadline, Output& out) {
+    begin_update({.token = token, .payload = std::move(step), .reconfigures = true}, deadline, out);
+  }
   void query(Bytes payload, Sequence min_sequence, Token token, Duration deadline, Output& out,
              bool packed = false);
+  // It sees every update that has completed anywhere. If that takes ordering, it is ordered.
+  void query_linearizable(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
+                          Output& out, bool packed = false);
+  // Whether such a read would first be tried without ordering now.
+  bool tries_quorum_reads() const {
+    return believed_rules_.has(Feature::kQuorumReads) &&
+           quorum_reads_.is_promising(options_, servers_);
+  }
   // Completes with the signal's value (wire::decode_signal) as soon as that is `at_least`, and
   // within T0 in any case. It fails if too few servers of this epoch have ever told the value.
   void await_signal(wire::SignalWait wait, Token token, Output& out) {
@@ -166,33 +188,42 @@ class Client {
     std::uint32_t raise_rules = 0;
     bool restores = false;
     bool reconfigures = false;
-    Answers answers;  // with wire::brief_of each result, which bounds what Byzantine servers cost
+    Answers answers =
+        {};  // with wire::brief_of each result, which bounds what Byzantine servers cost
     std::uint32_t attempts = 0;
     std::uint32_t waits = 0;  // time-outs that this attempt has sat out
     // Reads, until they fall back to ordering:
     bool is_query = false;
     bool is_read = false;  // also when it is ordered
     Sequence min_sequence = 0;
-    std::uint64_t probes = 0;          // sent before this attempt
-    std::vector<ServerIndex> few;      // while only these have been asked
-    std::optional<ServerIndex> giver;  // the one of those that was asked for the whole result
-    std::optional<Bytes> given;        // by it
+    std::uint64_t probes = 0;               // sent before this attempt
+    std::vector<ServerIndex> few = {};      // while only these have been asked
+    std::optional<ServerIndex> giver = {};  // the one of those that was asked for the whole result
+    std::optional<Bytes> given = {};        // by it
     // Updates:
     std::uint64_t session = 0;
     std::uint64_t timestamp = 0;
-    std::optional<wire::ClientMessage> signed_message;
-    std::set<ServerIndex> sent_to;
-    std::set<ServerIndex> tried;        // one at a time, whether or not they still have it
-    std::optional<ServerIndex> chosen;  // the last of them
-    bool was_sent = false;              // in this session, to whomever
-    Sequence seen = 0;                  // what had been executed when it was signed
-    Refusals refusals;
-    std::uint32_t waited = 0;                  // in T0, since it was first sent
-    std::uint32_t patience = 0;                // of a heavy one, in T0 for each attempt; else 0
-    Servers::Moment looked = 0;                // when it was last sent, or waited on
-    std::optional<ServerIndex> refuser;        // the first to get it, if that has refused it
-    std::optional<std::uint64_t> pause_probe;  // the last probe since its last copy
-    RetryEvidence evidence;
+    std::optional<wire::ClientMessage> signed_message = {};
+    std::set<ServerIndex> sent_to = {};
+    std::set<ServerIndex> tried = {};        // one at a time, whether or not they still have it
+    std::optional<ServerIndex> chosen = {};  // the last of them
+    bool was_sent = false;                   // in this session, to whomever
+    Sequence seen = 0;                       // what had been executed when it was signed
+    Refusals refusals = {};
+    std::uint32_t waited = 0;                 // in T0, since it was first sent
+    std::uint32_t patience = 0;               // of a heavy one, in T0 for each attempt; else 0
+    Servers::Moment looked = 0;               // when it was last sent, or waited on
+    std::optional<ServerIndex> refuser = {};  // the first to get it, if that has refused it
+    std::optional<std::uint64_t> pause_probe = {};  // the last probe since its last copy
+    RetryEvidence evidence = {};
+
+    static Request read(Token token, Bytes payload, bool packed, Sequence min_sequence) {
+      return {.token = token,
+              .payload = std::move(payload),
+              .packed = packed,
+              .is_read = true,
+              .min_sequence = min_sequence};
+    }
 
     // Returns the servers that have sent a result or a refusal.
     std::set<ServerIndex> repliers() const {
@@ -220,11 +251,15 @@ class Client {
     Answer last;  // to that update, in brief, to judge replies that come late
   };
 
-  std::optional<RequestId> admit(Bytes payload, Token token, Duration deadline, Output& out);
+  std::optional<RequestId> admit(Request request, Duration deadline, Output& out);
+  void begin_update(Request request, Duration deadline, Output& out);
   void order(RequestId id, Request& request, Output& out);
   void send_update(RequestId id, Request& request, Output& out);
   void send_copies(RequestId id, Request& request, ServerList to, Output& out);
-  void note_sent(Request& request, ServerIndex to) const;
+  // An executor passes nothing on, so an update that only executors have is not under way.
+  void note_sent(Request& request, ServerIndex to) const {
+    if (options_.trust.takes_updates(to)) request.sent_to.insert(to);
+  }
   void weigh(Request& request) const;
   void update_is_late(RequestId id, Request& request, Output& out);
   bool ask_for_missing_replies(RequestId id, Request& request, Output& out);
@@ -250,6 +285,7 @@ class Client {
   void end_refused(RequestId id, const Request& request, Output& out);
   void skip_to(std::uint64_t session);
   void query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out);
+  void end_quorum_read(RequestId id, std::optional<QuorumReads::Outcome> outcome, Output& out);
   void complete(RequestId id, Result<Bytes> result, Sequence sequence, Output& out);
   void count_lies(const Request& request, const Answer& accepted);
   ServerList reachable() const {
@@ -268,6 +304,7 @@ class Client {
   PromptUpdates prompt_;
   Receipts receipts_;
   SignalWatch signals_;
+  QuorumReads quorum_reads_;
   std::map<RequestId, Request> requests_;
   std::map<std::uint64_t, Session> sessions_;
   std::vector<std::uint64_t> free_sessions_;  // the last used on top, so that few are kept alive

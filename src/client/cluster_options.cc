@@ -9,6 +9,9 @@ namespace steward::client {
 namespace {
 
 constexpr Duration kFewTimeout = 10ms;
+// A leader can delay quorum reads by withholding its Commits, which pace does not notice if no
+// update waits. It should not gain much more than pace allows it for an update.
+constexpr Duration kQuorumTimeout = 50ms;
 
 std::vector<SiteId> sites_for(const ClusterConfig& config, SiteId own) {
   std::vector<SiteId> sites = {own};
@@ -56,6 +59,11 @@ Options options_for(const ClusterConfig& config, SiteId site) {
   options.retry = config.timeouts.client_retry;
   options.query_timeout += travel;
   options.few_timeout = kFewTimeout + travel;
+  // Executors prepare nothing, and the Steward protocol has no order of the site's own.
+  if (config.sites.size() == 1 && !config.sites.front().has_executors() &&
+      config.wide != WideProtocol::kSteward) {
+    options.quorum_timeout = kQuorumTimeout + 4 * config.topology.local.latency;
+  }
   return options;
 }
 

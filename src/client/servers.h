@@ -32,6 +32,10 @@ class Servers {
   const std::set<ServerIndex>& connected() const { return answering_; }
   ServerList all_connected() const { return {connected_.begin(), connected_.end()}; }
 
+  // Nothing can be ordered then, but the executors converge. A read is therefore repeated until its
+  // deadline, and each round lasts a whole timeout.
+  bool has_only_executors() const { return !answering_.empty() && !best(0, {}); }
+
   Moment now() const { return now_; }
   void heard(ServerIndex server);
   bool heard_since(ServerIndex server, Moment then) const { return servers_[server].heard > then; }

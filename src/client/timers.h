@@ -15,6 +15,7 @@ inline constexpr TimerId kProbeTimer = 0;
 inline constexpr TimerId kIdleTimer = 1;
 inline constexpr TimerId kForgiveTimer = ~TimerId{0};
 inline constexpr TimerId kSignalTimer = kForgiveTimer - 1;
+inline constexpr TimerId kQuorumReadsTimer = kForgiveTimer - 3;  // Deadlines have odd ids.
 
 constexpr bool is_deadline(TimerId timer) {
   return timer != kIdleTimer && timer != kForgiveTimer &&

@@ -93,6 +93,7 @@ enum class Feature : std::uint8_t {
   kHearingChecks,
   kAttestedCopies,
   kMovableLead,
+  kQuorumReads,
   kCount,
 };
 
@@ -245,6 +246,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kMovableLead, 9,
      "Messages take a detour around a broken link, and the lead moves from a server that stops, "
      "from an unfit site, or at an operator's request."},
+    {Feature::kQuorumReads, 9,
+     "A cluster of one site answers linearizable reads without ordering."},
 }};
 
 // New clusters begin with these rules.

@@ -56,6 +56,7 @@ struct Session {
   bool is_blocked = false;              // It is among the KeyWaiters.
   audit::View view = audit::VIEW_LIVE;  // that SELECT chose
   bool lacks_database = false;          // A later SELECT was refused.
+  bool linearizable_reads = false;      // CLIENT LINEARIZABLE
   Transaction transaction;
   WatchedKeys watched;
   Instant connected{};
@@ -96,6 +97,10 @@ struct Subscribers {
 struct Shared {
   explicit Shared(Host& environment) : host(environment) {}
 
+  bool reads_linearizably(const Session& session) const {
+    return linearizable_reads || session.linearizable_reads;
+  }
+
   Host& host;
   std::function<const Passwords*()> passwords = [] { return nullptr; };  // Null asks for none.
   bool linearizable_reads = false;                                       // CONFIG SET steward-read
@@ -124,6 +129,7 @@ struct Shared {
   Instant started = host.now();
   std::map<std::uint64_t, const Session*> sessions;
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;
+  std::function<bool()> tries_quorum_reads = [] { return false; };  // as in connect::Backend
   kv::SenderClock clock{host.random()};
 };
 

@@ -106,6 +106,7 @@ std::vector<PairedFeature> paired_features() {
       {"messages", has_subscribers},
       {"collections", reached_probe("node of a collection split")},
       {"Redis transactions", reached_probe("transaction of a Redis user meets a conflict")},
+      {"linearizable reads", drew_mechanism("linearizable reads")},
       {"packs", reached_probe("pack executed")},
       {"reservations", reached_probe("result outgrows its reservation")},
       {"large values", has_large_values},

@@ -31,9 +31,8 @@ class MechanismDraw {
     run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
     run_.world.throttles = true;
     if (options_.profile == Profile::kDense) return draw_family();
-    if (run_.config.wide == WideProtocol::kPbft && chosen("cross-site answers", 3)) {
-      run_.config.cross_site_answers = true;
-    }
+    run_.config.cross_site_answers |=
+        run_.config.wide == WideProtocol::kPbft && chosen("cross-site answers", 3);
     // Terms end only below the version of pace, but later versions must still accept the setting.
     if (chosen("leaders take turns", 8)) {
       run_.config.timeouts.leader_term = run_.config.timeouts.view_change * power_of_two(3);
@@ -48,13 +47,14 @@ class MechanismDraw {
       Duration& fair = run_.config.timeouts.fair;
       fair = std::min(fair, random_.between(2s, 4s));
     }
-    if (options_.reconfigure && chosen("a server misses two changes", 4)) {
-      run_.misses_changes = some_server();
-    }
+    const bool misses_changes = options_.reconfigure && chosen("a server misses two changes", 4);
+    if (misses_changes) run_.misses_changes = some_server();
     // The rest is about the key-value service, or about old versions.
     if (options_.world.service) return draw_epoch_recovery();
-    run_.world.workload.as_gateway = chosen("packs, and reads from few servers", 2);
-    run_.world.workload.reads_counters = chosen("reads of data that changes", 2);
+    Workload& load = run_.world.workload;
+    load.as_gateway = chosen("packs, and reads from few servers", 2);
+    load.reads_linearizably = chosen("linearizable reads", run_.config.sites.size() > 1 ? 12 : 2);
+    load.reads_counters = chosen("reads of data that changes", 2) || load.reads_linearizably;
     draw_bad_clients();
     draw_raise();
     if (options_.faults.storms && options_.faults.lost_disks) draw_recovery();

@@ -233,6 +233,7 @@ State CoreGroup::lose_disk(const State& state, unsigned loser) {
 
 void CoreGroup::check(const State& state) {
   check_agreement(state);
+  check_quorum_reads(state);
   const bool seeks_conflict = bounds_.two_faced && (reached_ & kConflictingVotes) == 0;
   if (seeks_conflict && has_conflicting_votes(state)) reached_ |= kConflictingVotes;
   if (!bounds_.retransmits || !is_quiet(state) || state[places_] != 0) return;
@@ -255,6 +256,25 @@ void CoreGroup::check_agreement(const State& state) const {
                                   *one, second, *other));
     }
   }
+}
+
+// Whatever a correct peer has executed may have been acknowledged. No quorum may then be willing to
+// answer a linearizable read without it.
+void CoreGroup::check_quorum_reads(const State& state) const {
+  Sequence executed = 0;
+  for (unsigned place = 0; place < places_; ++place) {
+    if (!bounds_.is_correct(place)) continue;
+    executed = std::max<Sequence>(executed, host(state, place).decided.size());
+  }
+  std::vector<unsigned> stale;
+  for (unsigned place = 0; place < bounds_.identities(); ++place) {
+    const bool lags = steps_.peer(state[place]).highest_prepared < executed;
+    if (!bounds_.is_correct(place) || (lags && host(state, place).is_voting))
+      stale.push_back(place);
+  }
+  if (stale.size() <= bounds_.identities() / 2) return;
+  throw Violation(fmt::format("Peers {} would answer a linearizable read without batch {}.",
+                              fmt::join(stale, ", "), executed));
 }
 
 bool CoreGroup::has_conflicting_votes(const State& state) const {

@@ -47,6 +47,7 @@ class CoreGroup final : public System {
   State lose_disk(const State& state, unsigned loser);
 
   void check_agreement(const State& state) const;
+  void check_quorum_reads(const State& state) const;
   bool has_conflicting_votes(const State& state) const;
   void check_nobody_is_alone(State state, unsigned cut);
   void check_recovery(State state);

@@ -50,8 +50,9 @@ Id CoreSteps::number_peer(const CoreHost& host) {
   const auto [state, is_new] = hosts_.try_emplace(host.state().key(), host.state());
   if (is_new) host.check_that_disk_opens();
   const Bytes& core = *pool_.intern(host.core().save());
-  return peers_.number(fmt::format("{} {}", fmt::ptr(&state->second), fmt::ptr(&core)),
-                       {&state->second, core, host.core().progress()});
+  return peers_.number(
+      fmt::format("{} {}", fmt::ptr(&state->second), fmt::ptr(&core)),
+      {&state->second, core, host.core().progress(), host.core().highest_prepared()});
 }
 
 // The body determines the batch, whose digest it holds.

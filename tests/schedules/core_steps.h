@@ -26,6 +26,7 @@ class CoreSteps {
     const HostState* host = nullptr;
     BytesView saved;
     agreement::Progress progress;
+    Sequence highest_prepared = 0;
   };
   struct Step {
     Id peer = 0;

@@ -201,8 +201,9 @@ void add_gateway(process::Verb app, int& exit_code) {
                   "Port to listen on (default: gateway_port in the cluster file)")
       .envname("STEWARD_GATEWAY_PORT");
   verb.add_flag("--linearizable", flags->linearizable,
-                "Make reads linearizable by ordering them like writes. A client can\n"
-                "opt out with CONFIG SET steward-read local");
+                "Make all reads linearizable. With several sites, they then take as\n"
+                "long as writes. CONFIG SET steward-read changes this for the gateway,\n"
+                "and CLIENT LINEARIZABLE ON chooses it for one connection");
   verb.add_flag("--unnamed-apart", flags->unnamed_apart,
                 "In the Accountability Graph, treat each connection without a name as\n"
                 "a separate user. Do not use this with connection pools, where a\n"

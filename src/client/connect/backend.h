@@ -42,6 +42,14 @@ class Backend {
 
   // Answered from a state at or after `min_sequence`.
   virtual void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) = 0;
+  // The answer includes every update that has completed anywhere.
+  virtual void query_linearizable(Bytes payload, bool packed, Sequence /*min_sequence*/,
+                                  Callback done) {
+    submit(std::move(payload), packed, std::move(done));
+  }
+  // Whether such a query is likely to need no ordering now. Otherwise an update serves better,
+  // because it can reserve room for its result.
+  virtual bool tries_quorum_reads() { return false; }
 
   // The result is the signal's value (wire::decode_signal). It comes as soon as that is `at_least`,
   // but a lower value or a failure may come after some seconds. The caller may then ask again at

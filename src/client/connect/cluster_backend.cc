@@ -48,6 +48,7 @@ client::Options client_options(const ClusterBackendOptions& options) {
   out.origin = Bytes(crypto::SecretBytes::random(wire::kOriginBytes).view());
   out.read_receipt = client::receipt_reader(options.config, options.site, options.directory);
   out.epoch_start = options.chain->current().initial_state().position();
+  out.epoch = options.chain->current().number;
   out.first_session = options.first_session;
   out.max_outstanding += options.extra_requests;
   out.sessions_apart = std::random_device()();
@@ -119,6 +120,14 @@ class ClusterBackend::Impl {
     perform(std::move(out));
   }
 
+  void query_linearizable(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
+    begin(reads_, std::move(done));
+    client::Output out;
+    client_.query_linearizable(std::move(payload), min_sequence, last_token_, options_.deadline,
+                               out, packed);
+    perform(std::move(out));
+  }
+
   void await_signal(wire::SignalWait wait, Callback done) {
     begin(waits_, std::move(done));
     client::Output out;
@@ -128,8 +137,13 @@ class ClusterBackend::Impl {
 
   bool is_wide() const { return options_.config.sites.size() > 1; }
 
-  bool takes_packs() {
-    if (client_.rules().has(Feature::kPacks)) return true;
+  bool tries_quorum_reads() {
+    return !is_wide() && has(Feature::kQuorumReads) && client_.tries_quorum_reads();
+  }
+
+  // While the feature is missing, it asks now and then whether the cluster version has been raised.
+  bool has(Feature feature) {
+    if (client_.rules().has(feature)) return true;
     const auto now = std::chrono::steady_clock::now();
     if (now < next_look_) return false;
     next_look_ = now + 5s;
@@ -499,7 +513,12 @@ void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Ca
 void ClusterBackend::await_signal(wire::SignalWait wait, Callback done) {
   impl_->await_signal(wait, std::move(done));
 }
-bool ClusterBackend::takes_packs() { return impl_->takes_packs(); }
+void ClusterBackend::query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
+                                        Callback done) {
+  impl_->query_linearizable(std::move(payload), packed, min_sequence, std::move(done));
+}
+bool ClusterBackend::tries_quorum_reads() { return impl_->tries_quorum_reads(); }
+bool ClusterBackend::takes_packs() { return impl_->has(Feature::kPacks); }
 
 std::optional<bool> ClusterBackend::keeps_graph() const {
   return impl_->options().config.accountability.enabled;

@@ -50,6 +50,9 @@ class ClusterBackend : public Backend {
   void submit(Bytes payload, bool packed, Callback done) override;
   void submit_without_deadline(Bytes payload, bool packed, Callback done) override;
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
+  void query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
+                          Callback done) override;
+  bool tries_quorum_reads() override;
   void await_signal(wire::SignalWait wait, Callback done) override;
   bool takes_packs() override;
   bool is_wide() const override;

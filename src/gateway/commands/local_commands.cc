@@ -69,6 +69,14 @@ void run_client_list(const LocalCall& call) {
   call.reply.mutable_verbatim()->set_text(lines);
 }
 
+// OFF leaves the choice to the gateway, so that no connection can weaken the operator's.
+void run_client_linearizable(const LocalCall& call) {
+  const std::string mode = lower_case(call.command.args(2));
+  if (mode != "on" && mode != "off") return kv::set_error(call.reply, kv::kSyntaxError);
+  call.session.linearizable_reads = mode == "on";
+  kv::set_ok(call.reply);
+}
+
 // Nothing is ever evicted here, so either answer is the truth.
 void run_client_no_evict(const LocalCall& call) {
   const std::string mode = lower_case(call.command.args(2));
@@ -136,6 +144,8 @@ constexpr LocalCommand kLocalCommands[] = {
           "Returns the number of the connection"),
     local("client|info", 2, run_client_info, kOnConnections, kConnectionFlags, {}, "6.2.0",
           "Describes the connection"),
+    local("client|linearizable", 3, run_client_linearizable, kOnConnections, kConnectionFlags, {},
+          "7.0.0", "Makes the reads of this connection linearizable", "(ON|OFF)"),
     local("client|list", -2, run_client_list, kOnConnections, kAdminFlags, {}, "2.4.0",
           "Describes every connection of this gateway"),
     local("client|no-evict", 3, run_client_no_evict, kOnConnections, kAdminFlags, {}, "7.0.0",

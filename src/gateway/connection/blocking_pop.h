@@ -27,8 +27,10 @@ class BlockingPop {
   // timeout is invalid, nothing begins, and the servers report the error.
   kv::Command begin_step(const kv::CommandSpec& spec, kv::Command command, bool is_alone);
   bool is_reading() const { return state_ == State::kReading; }
-  // Whether that read has to be ordered.
-  bool needs_latest_state() const { return shared_.linearizable_reads && !session_.is_blocked; }
+  // Whether that read has to be linearizable.
+  bool needs_latest_state() const {
+    return shared_.reads_linearizably(session_) && !session_.is_blocked;
+  }
   // It is nullopt unless the round can take elements that would have to be returned.
   std::optional<OrderedPop> ordered_pop() const;
   // Takes the last reply of a round. If it returns true, the reply is withheld.

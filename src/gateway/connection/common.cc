@@ -27,6 +27,7 @@ Common::Common(Host& environment, connect::Backend& service) : host(environment)
   shared.password_checker = std::make_shared<PasswordChecker>(host);
   shared.fan_out = std::make_shared<FanOut>(backend, seen, shared);
   shared.fan_out->pace_by(deliveries);
+  shared.tries_quorum_reads = [this] { return backend.tries_quorum_reads(); };
   shared.backend_facts = [this] {
     auto facts = backend.facts();
     facts.emplace_back("steward_requests_under_way", std::to_string(scheduler.under_way()));
@@ -140,7 +141,8 @@ void Common::send(std::uint64_t number, Connection::Request request) {
   const Packer::Kind kind{.update = request.update,
                           .heavy = weight == Scheduler::Weight::kHeavy,
                           .reads_values = request.load.values > 0,
-                          .has_deadline = !is_awaited};
+                          .has_deadline = !is_awaited,
+                          .is_linearizable = request.is_linearizable};
   if (weight == Scheduler::Weight::kBulky) {
     return packer_->send_alone(kind, std::move(request.payload), std::move(done));
   }

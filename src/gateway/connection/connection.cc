@@ -174,7 +174,11 @@ bool Connection::gather(std::size_t work) {
 
 Connection::Request Connection::make_request(std::size_t values) {
   waiting_ = true;
-  const kv::Route route{slots_.is_ordered(), tracks(), author_.name(), session_.view};
+  const bool is_ordered =
+      slots_.is_ordered() || (slots_.is_linearizable() && !shared_.tries_quorum_reads());
+  // The pieces of a command are queries, which are recent enough if they follow an ordered attempt.
+  if (!exchange_.is_within_command()) was_ordered_ = is_ordered;
+  const kv::Route route{is_ordered, tracks(), author_.name(), session_.view};
   // A later part has to name all that the earlier ones have read.
   const bool whole = route.is_ordered && route.is_tracked &&
                      reader_.size() + round_arguments_ >= limits::kMaxDependencies;
@@ -183,6 +187,7 @@ Connection::Request Connection::make_request(std::size_t values) {
   if (pop_.is_reading()) exchange_.act_as_process();
   Request out{exchange_.next(route, shared_.host.wall_clock(), whole ? SIZE_MAX : values),
               pop_.ordered_pop(), request_.atomic()};
+  out.is_linearizable = !was_ordered_ && slots_.is_linearizable();
   if (out.pop && route.is_tracked) out.pop->author = author_.name();
   return out;
 }
@@ -283,6 +288,7 @@ void Connection::run_control(Control control) {
       log_out(shared_, session_);
       session_.protocol = Protocol::kResp2;
       session_.name.clear();
+      session_.linearizable_reads = false;
       session_.select(audit::VIEW_LIVE);
       reader_.reset();
       subscriber_.reset();
@@ -358,7 +364,8 @@ void Connection::run_on_store(const kv::CommandSpec& spec, kv::Command command) 
   round_closed_ |= tracks() && spec.is_on(kv::Target::kAlternativeKeys);
   if (spec.blocks() && !request_.atomic()) return run_pop(spec, std::move(command));
   Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
-  slot.ordered = spec.writes() || (live && shared_.linearizable_reads);
+  slot.ordered = spec.writes();
+  slot.is_linearizable = live && shared_.reads_linearizably(session_);
   ask_service(spec, std::move(command), std::move(slot));
 }
 
@@ -367,7 +374,7 @@ void Connection::run_pop(const kv::CommandSpec& spec, kv::Command command) {
   command = pop_.begin_step(spec, std::move(command), request_.commands().empty());
   const bool pops = !pop_.is_reading();
   const kv::CommandSpec& step = pops ? spec : kv::check(command).spec();
-  ask_service(step, std::move(command), {Slot::Kind::kService, pops || pop_.needs_latest_state()});
+  ask_service(step, std::move(command), {Slot::Kind::kService, pops, pop_.needs_latest_state()});
 }
 
 void Connection::run_inquiry(Inquiry inquiry, const kv::Command& command) {

@@ -27,6 +27,7 @@ class Connection {
   struct Request : kv::Exchange::Attempt {
     std::optional<OrderedPop> pop = {};
     bool is_transaction = false;
+    bool is_linearizable = false;  // It is set only for a query.
   };
   // What one call of advance() may do.
   struct Turn {
@@ -140,6 +141,7 @@ class Connection {
   ReplySlots slots_{exchange_, session_.watched, output_};
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;
+  bool was_ordered_ = false;   // the last attempt that was no piece of a command
   bool round_closed_ = false;  // a transaction travels alone
 
   bool waiting_ = false;

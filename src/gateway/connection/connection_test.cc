@@ -60,6 +60,22 @@ TEST_F(ConnectionTest, ReadsAreAQueryUnlessTheyMustBeLinearizable) {
   EXPECT_FALSE(request->update);
 }
 
+TEST_F(ConnectionTest, OneConnectionCanChooseLinearizableReads) {
+  const auto ask = [this](const std::string& commands) {
+    const auto request = send(commands).value();
+    answer(request);
+    return std::pair(request.update, request.is_linearizable);
+  };
+  EXPECT_EQ(ask("CLIENT LINEARIZABLE ON\nGET a\n"), std::pair(true, false));
+  EXPECT_FALSE(shared_.linearizable_reads);
+  shared_.tries_quorum_reads = [] { return true; };
+  EXPECT_EQ(ask("GET a\n"), std::pair(false, true));
+  EXPECT_EQ(ask("GET a\nSET a 1\n"), std::pair(true, false));
+  EXPECT_EQ(ask("RESET\nGET a\n"), std::pair(false, false));
+  shared_.linearizable_reads = true;
+  EXPECT_EQ(ask("CLIENT LINEARIZABLE OFF\nGET a\n"), std::pair(false, true));
+}
+
 TEST_F(ConnectionTest, NothingOvertakesTheRequestUnderWay) {
   const auto first = send("SET a 1\n");
   ASSERT_TRUE(first.has_value());
@@ -214,6 +230,20 @@ TEST_F(ConnectionTest, KeysBeyondTheBudgetIsServedInPiecesBetweenItsNeighbours) 
   for (int i = 7; i < 1000; i += 10) {
     EXPECT_NE(replies.find(prefix + std::to_string(i) + "\r\n"), Bytes::npos) << i;
   }
+}
+
+TEST_F(ConnectionTest, ThePiecesOfAQuorumReadNeverBecomeLocalReads) {
+  const Bytes prefix(1000, 'a');
+  for (int i = 0; i < 1000; ++i) answer(send("SET " + prefix + std::to_string(i) + " v\n").value());
+  int requests = 0;
+  shared_.tries_quorum_reads = [&requests] { return requests == 0; };
+  for (auto request = send("CLIENT LINEARIZABLE ON\nKEYS " + prefix + "*7\n"); request;
+       request = connection_.advance()) {
+    EXPECT_TRUE(request->is_linearizable);
+    answer(*request);
+    ++requests;
+  }
+  EXPECT_GT(requests, 2);
 }
 
 TEST_F(ConnectionTest, TurnsCutQueries) {

@@ -85,6 +85,9 @@ void Packer::send(Kind kind, Bytes payload, bool packed, connect::Backend::Callb
     return backend_.submit_without_deadline(std::move(payload), packed, std::move(done));
   }
   if (kind.update) return backend_.submit(std::move(payload), packed, std::move(done));
+  if (kind.is_linearizable) {
+    return backend_.query_linearizable(std::move(payload), packed, seen_, std::move(done));
+  }
   backend_.query(std::move(payload), packed, seen_, std::move(done));
 }
 

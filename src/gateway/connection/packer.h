@@ -24,7 +24,8 @@ class Packer : public std::enable_shared_from_this<Packer> {
     bool update = false;
     bool heavy = false;
     bool reads_values = false;
-    bool has_deadline = true;  // Only an update can do without.
+    bool has_deadline = true;      // Only an update can do without.
+    bool is_linearizable = false;  // It is set only for a query.
     auto operator<=>(const Kind&) const = default;
   };
 

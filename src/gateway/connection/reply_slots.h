@@ -20,7 +20,8 @@ class ReplySlots {
     // kCheck has no reply. It makes a transaction with watched keys an update in any case.
     enum class Kind { kReady, kService, kInfo, kConfig, kWatch, kCheck, kWithheld };
     Kind kind = Kind::kReady;
-    bool ordered = false;  // kService: needs an update
+    bool ordered = false;          // kService: needs an update
+    bool is_linearizable = false;  // kService: needs an update or a quorum read
     Protocol protocol = Protocol::kResp2;
     Bytes text = {};  // kReady: as written; kInfo: what the gateway knows; kConfig: the kv::Value
     bool memory = false;  // kInfo: which sections follow
@@ -44,6 +45,7 @@ class ReplySlots {
   std::size_t size() const { return slots_.size(); }
   std::size_t ready_bytes() const { return ready_bytes_; }  // since clear()
   bool is_ordered() const { return std::ranges::any_of(slots_, &Slot::ordered); }
+  bool is_linearizable() const { return std::ranges::any_of(slots_, &Slot::is_linearizable); }
 
  private:
   void write(const Slot& slot, int command, const kv::Value& value);

@@ -173,6 +173,18 @@ Progress LeaderCore::progress() const {
           log_.slots().size(), view_.plan().last,  suspicion_.suspects()};
 }
 
+// Under Paxos, accepting a proposal is the last vote.
+Sequence LeaderCore::highest_prepared() const {
+  const auto& slots = log_.slots();
+  for (auto slot = slots.rbegin(); slot != slots.rend() && slot->first > log_.committed(); ++slot) {
+    const bool is_byzantine = options_.quorums.byzantine;
+    if (is_byzantine ? slot->second.prepared.has_value() : slot->second.proposal.has_value()) {
+      return slot->first;
+    }
+  }
+  return log_.committed();
+}
+
 std::size_t LeaderCore::bytes_since_checkpoint() const {
   const Sequence last = log_.committed();
   const auto& slots = log_.slots();

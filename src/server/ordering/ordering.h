@@ -92,6 +92,10 @@ class Ordering {
   virtual bool voting() const = 0;
   // False while the site may have lost writes that it has acknowledged.
   virtual bool may_read() const = 0;
+  // A linearizable read that arrives now has to wait until `executed_batches` has reached this. It
+  // is nullopt if this server cannot take part in quorum reads.
+  virtual std::optional<Sequence> read_horizon() const { return std::nullopt; }
+  virtual Sequence executed_batches() const { return 0; }
   // An executor promises nothing, and nobody asks it these two.
   virtual Memory memory() const { return Memory::kIntact; }
   // Whether this server may have heard, in this epoch, from that server of its own site, or from

@@ -405,7 +405,7 @@ void WiredServer::on_query(step::ConnectionId connection, const wire::Query& que
     if (!execution_.has_state() || !ordering_->may_read())
       return box_.count(ordering::counters::kReadRefused);
   }
-  answers_.read(connection, query);
+  answers_.read(connection, query, query.linearizable() ? ordering_->read_horizon() : 0);
 }
 
 void WiredServer::on_status_request(step::ConnectionId connection,
@@ -493,6 +493,7 @@ step::Output WiredServer::finish_step() {
   // 2. The ordering may still execute batches.
   ordering_->on_fetch_target(snapshots_.fetch_target());
   ordering_->finish_step();
+  answers_.on_executed_batches(ordering_->executed_batches());
   store_older_checkpoints();
   for (std::string& line : execution_.admin_log().take_lines()) {
     out.orders.push_back(std::move(line));

@@ -1,6 +1,7 @@
 #include "server/state/client_answers.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/probe.h"
 #include "server/state/counters.h"
@@ -87,7 +88,11 @@ void ClientAnswers::add_status(wire::StatusReply& status) const {
 
 // --- reads
 
-void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query) {
+void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query,
+                         std::optional<Sequence> horizon) {
+  if (!horizon || (query.linearizable() && !execution_.rules().has(Feature::kQuorumReads))) {
+    return box_.count(counters::kQuorumReadRefused);
+  }
   if (const auto wait = wire::SignalWait::of(query.id()); wait && wire::is_probe(query)) {
     signal_waiters_.add(query.client(), {connection, *wait});
     return answer_signals();
@@ -95,10 +100,12 @@ void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query
   // A probe that overtook reads would say that they were dropped.
   const bool in_line = wire::is_probe(query) && parked_.contains(query.client()) &&
                        std::ranges::any_of(parked_.at(query.client()).queries, &Parked::turn);
-  if (!in_line && query.min_sequence() <= execution_.position()) return answer(connection, query);
+  if (!in_line && is_due(query, *horizon)) return answer(connection, query);
   probe<"read waits for a newer state">();
+  if (*horizon > executed_batches_) probe<"linearizable read waits for a prepared batch">();
   Waiting& own = parked_[query.client()];
-  own.queries.push_back({connection, query});
+  own.queries.push_back({connection, query, *horizon});
+  scheduled_at_.reset();
   own.bytes += room_of(query);
   parked_bytes_ += room_of(query);
   while (parked_bytes_ > kMaxParkedBytes) {
@@ -112,12 +119,18 @@ void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query
   }
 }
 
+void ClientAnswers::on_executed_batches(Sequence executed) {
+  if (std::exchange(executed_batches_, executed) < executed) schedule_waiting();
+}
+
 // A key could save up slow reads for one moment, so each read waits in the key's queue again.
 void ClientAnswers::schedule_waiting() {
+  const std::pair now(execution_.position(), executed_batches_);
+  if (std::exchange(scheduled_at_, now) == now) return;
   std::erase_if(parked_, [](const auto& entry) { return entry.second.queries.empty(); });
   for (auto& [client, waiting] : parked_) {
     for (Parked& parked : waiting.queries) {
-      if (parked.turn != 0 || parked.query.min_sequence() > execution_.position()) continue;
+      if (parked.turn != 0 || !is_due(parked.query, parked.horizon)) continue;
       parked.turn = ++turns_;
       box_.output().timers.push_back(
           {step::timer_id(step::TimerClass::kReads, turns_), Duration(0), client});
@@ -138,6 +151,13 @@ void ClientAnswers::on_timer(std::uint64_t turn) {
 }
 
 void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& query) {
+  // The next epoch may have acknowledged writes already.
+  if (query.linearizable() && execution_.has_ended())
+    return box_.count(counters::kQuorumReadRefused);
+  // A restore may have begun while the read has waited. Executors answer during a restore.
+  if (execution_.is_restoring() && !wire::is_probe(query) && receipt_ == nullptr) {
+    return box_.count(counters::kHeldBackByRestore);
+  }
   step::ToClient answer{connection, {}, {}};
   wire::QueryReply* reply = answer.message.mutable_query_reply();
   reply->set_id(query.id());
@@ -150,6 +170,8 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
     Bytes result = execution_.service().read(query.client(), query.payload(), query.packed());
     reply->set_result(query.in_brief() ? wire::brief_of(result) : std::move(result));
     reply->set_in_brief(query.in_brief());
+    reply->set_linearizable(query.linearizable());
+    if (query.linearizable()) reply->set_epoch(epoch_);
     if (receipt_ != nullptr) reply->set_receipt(*receipt_);
     count_refusals();
   }

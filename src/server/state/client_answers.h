@@ -4,6 +4,8 @@
 
 #include <deque>
 #include <map>
+#include <optional>
+#include <utility>
 
 #include "server/state/execution.h"
 #include "server/state/signal_waiters.h"
@@ -24,7 +26,11 @@ class ClientAnswers final : public step::Replies {
   void asked(const site::UpdateKey& key, bool kept);
   // An executor adds this receipt to its answers to reads. It outlives this object's last read.
   void show_receipt(const Bytes& receipt) { receipt_ = &receipt; }
-  void read(step::ConnectionId connection, const wire::Query& query);
+  // The read also waits until the site's own order is executed up to `horizon`. Without one, it is
+  // dropped.
+  void read(step::ConnectionId connection, const wire::Query& query,
+            std::optional<Sequence> horizon = 0);
+  void on_executed_batches(Sequence executed);
   // Adds the counters of wire/status_counters.h.
   void add_status(wire::StatusReply& status) const;
 
@@ -36,6 +42,9 @@ class ClientAnswers final : public step::Replies {
   void on_timer(std::uint64_t turn);
 
  private:
+  bool is_due(const wire::Query& query, Sequence horizon) const {
+    return query.min_sequence() <= execution_.position() && horizon <= executed_batches_;
+  }
   void answer(step::ConnectionId connection, const wire::Query& query);
   void answer_signals();
   void count_refusals();
@@ -43,6 +52,7 @@ class ClientAnswers final : public step::Replies {
   struct Parked {
     step::ConnectionId connection;
     wire::Query query;
+    Sequence horizon = 0;
     std::uint64_t turn = 0;  // the number of its timer, once that is set
   };
   struct Waiting {
@@ -59,6 +69,9 @@ class ClientAnswers final : public step::Replies {
   step::Outbox& box_;
   const std::uint32_t epoch_;  // its number
   const Bytes* receipt_ = nullptr;
+  Sequence executed_batches_ = 0;
+  // The waiting reads were last examined at this position and that number, and none has come since.
+  std::optional<std::pair<Sequence, Sequence>> scheduled_at_;
   std::map<Bytes, Waiting> parked_;  // by client key
   std::size_t parked_bytes_ = 0;
   // The updates that each client key has sent here, and that this server has kept and not answered.

@@ -12,6 +12,10 @@ using enum metrics::Unit;
 inline constexpr metrics::Counter kTooManyReads{{
     "state_too_many_reads", kMessages, "query: too many waiting",
     "A read that waited for a newer state was dropped to make room."}};
+inline constexpr metrics::Counter kQuorumReadRefused{{
+    "state_quorum_read_refused", kMessages, "query: cannot be linearizable here",
+    "A linearizable read was dropped, for example because this server may not vote. "
+    "Its client orders it if too few servers answer."}};
 inline constexpr metrics::Counter kHeldBackByRestore{{
     "state_held_back_by_restore", kMessages, "request: a restore is under way",
     "A client's request was dropped because a restore is under way."}};

@@ -31,6 +31,7 @@
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "server/replica/server.h"
+#include "sim/checks/counter_floors.h"
 #include "sim/checks/effects.h"
 #include "sim/checks/reference.h"
 #include "sim/checks/site_checker.h"
@@ -64,6 +65,7 @@ class Checker {
   void distrust(ServerId server) { distrusted_.insert(server); }
   bool distrusts(ServerId server) const { return distrusted_.contains(server); }
   Effects& effects() { return effects_; }
+  CounterFloors& counter_floors() { return counter_floors_; }
   SiteChecker& sites() { return sites_; }
   const SiteChecker& sites() const { return sites_; }
 
@@ -162,6 +164,7 @@ class Checker {
   std::vector<std::unique_ptr<Checker>> later_;
   std::optional<Reference> reference_;  // only in the first
   Effects effects_{keys_->sites.size(), [this](std::string what) { violation(std::move(what)); }};
+  CounterFloors counter_floors_;
   Sequence agreed_ = 0;
   std::map<Sequence, crypto::Digest> batches_;
   std::map<Sequence, crypto::Digest> states_;

@@ -77,6 +77,12 @@ void SiteBackend::query(Bytes payload, bool packed, Sequence min_sequence, Callb
   send({std::move(payload), packed, deadline_, std::max(min_sequence, floor_)}, std::move(done));
 }
 
+void SiteBackend::query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
+                                     Callback done) {
+  send({std::move(payload), packed, deadline_, min_sequence, /*is_linearizable=*/true},
+       std::move(done));
+}
+
 void SiteBackend::await_signal(wire::SignalWait wait, Callback done) {
   clients_.await_signal(wait, delayed([done = std::move(done)](const client::Completion& end) {
                           done(backend_answer(end));

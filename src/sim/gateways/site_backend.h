@@ -27,6 +27,9 @@ class SiteBackend final : public connect::Backend {
   void submit(Bytes payload, bool packed, Callback done) override;
   void submit_without_deadline(Bytes payload, bool packed, Callback done) override;
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
+  void query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
+                          Callback done) override;
+  bool tries_quorum_reads() override { return clients_.tries_quorum_reads(); }
   void await_signal(wire::SignalWait wait, Callback done) override;
   bool takes_packs() override { return clients_.takes_packs(); }
   bool is_wide() const override { return clients_.config().sites.size() > 1; }

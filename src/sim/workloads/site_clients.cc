@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "client/cluster_options.h"
@@ -16,7 +17,7 @@
 namespace steward::sim {
 namespace {
 
-constexpr std::uint64_t kCounters = 8;
+constexpr std::uint64_t kCounters = CounterFloors::kCounters;
 constexpr Duration kPauseAfterFailure{100'000};
 constexpr std::size_t kSmallUpdateBytes = 5 << 10;  // docs/protocols/clients.md#limits
 constexpr std::size_t kMostOperators = 8;
@@ -132,6 +133,7 @@ void SiteClients::hear(wire::EpochReply reply) {
   client::Options cluster = client::options_for(now.config, watch_.site());
   cluster.read_receipt = client::receipt_reader(now.config, watch_.site(), now.keys);
   cluster.epoch_start = now.initial_state().position();
+  cluster.epoch = now.number;
   for (client::Client& client : clients_) client.change_servers(cluster);
   connect_();
 }
@@ -283,7 +285,11 @@ void SiteClients::ask(std::size_t index) {
   client::Client& client = clients_[index % clients_.size()];
   user.extra_delay = client.extra_delay();
   client::Output output;
-  if (user.reading) {
+  if (user.reading && workload_.reads_linearizably) {
+    user.floors = env_.checker.counter_floors();
+    if (!client.rules().has(Feature::kQuorumReads)) client.probe(output);
+    client.query_linearizable(user.payload, user.seen, index, workload_.deadline, output);
+  } else if (user.reading) {
     client.query(user.payload, user.seen, index, workload_.deadline, output);
   } else {
     client.submit(user.payload, index, workload_.deadline, output, user.packed);
@@ -361,7 +367,10 @@ void SiteClients::request(Request request, Completed completed) {
   asked_[token] = {request.payload, !request.reads_from, std::move(completed), env_.events.now()};
   client::Client& client = clients_.front();
   client::Output output;
-  if (request.reads_from) {
+  if (request.is_linearizable) {
+    client.query_linearizable(std::move(request.payload), request.reads_from.value(), token,
+                              request.deadline, output, request.is_packed);
+  } else if (request.reads_from) {
     client.query(std::move(request.payload), *request.reads_from, token, request.deadline, output,
                  request.is_packed);
   } else {
@@ -370,8 +379,13 @@ void SiteClients::request(Request request, Completed completed) {
   perform(client, std::move(output));
 }
 
-bool SiteClients::takes_packs() {
-  if (client().rules().has(Feature::kPacks)) return true;
+bool SiteClients::tries_quorum_reads() {
+  return config().sites.size() == 1 && believes_in(Feature::kQuorumReads) &&
+         client().tries_quorum_reads();
+}
+
+bool SiteClients::believes_in(Feature feature) {
+  if (client().rules().has(feature)) return true;
   client::Output output;
   clients_.front().probe(output);
   perform(clients_.front(), std::move(output));
@@ -483,6 +497,10 @@ void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequ
     STEWARD_CHECK(response.ok() || !workload_.reserves || !user.is_tracked);
     if (response && !user.is_tracked && response->stop() == kv::STOP_NEEDS_TRACKING) return;
     if (response && workload_.reserves && response->discarded()) return;
+    if (response && response->values_size() >= 2) {
+      env_.checker.counter_floors().note(user.operations % kCounters,
+                                         response->values(1).integer());
+    }
   }
   user.stored = user.writing;
 }
@@ -495,6 +513,7 @@ void SiteClients::check_read(const User& user, const Bytes& result, Sequence seq
     env_.checker.violation("reads: a client does not find its own write at sequence " +
                            std::to_string(sequence));
   }
+  if (sound && workload_.reads_linearizably) check_linearizable(user, *response);
   if (sequence > env_.checker.agreed()) {
     env_.checker.violation("reads: a client is answered from sequence " + std::to_string(sequence) +
                            ", which no server has executed");
@@ -502,6 +521,19 @@ void SiteClients::check_read(const User& user, const Bytes& result, Sequence seq
   if (sequence < user.seen) {
     env_.checker.violation("reads: a client that has seen sequence " + std::to_string(user.seen) +
                            " was answered from " + std::to_string(sequence));
+  }
+}
+
+// The counters follow the user's own key and the nonce.
+void SiteClients::check_linearizable(const User& user, const kv::Response& response) {
+  for (int i = 2; i < response.values_size() && !may_lose_writes_; ++i) {
+    const auto counter = static_cast<std::size_t>(i - 2);
+    const std::int64_t found = std::strtoll(response.values(i).bulk().c_str(), nullptr, 10);
+    env_.checker.counter_floors().note(counter, found);
+    if (found >= user.floors.of(counter)) continue;
+    env_.checker.violation(
+        fmt::format("reads: a linearizable read finds {} in a counter that had reached {}", found,
+                    user.floors.of(counter)));
   }
 }
 

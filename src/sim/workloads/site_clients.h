@@ -13,6 +13,8 @@
 #include "client/client.h"
 #include "client/epoch_watch.h"
 #include "service/exchange/provenance.h"
+#include "service/request/kv.pb.h"
+#include "sim/checks/counter_floors.h"
 #include "sim/cluster/machine.h"
 
 namespace steward::sim {
@@ -38,6 +40,7 @@ struct Workload {
   // behave as if each had a key of its own.
   bool is_spread = false;
   std::uint32_t other_requests = 0;  // A site may have so many outstanding besides its users'.
+  bool reads_linearizably = false;   // This needs `reads_counters`.
 };
 
 class SiteClients {
@@ -93,9 +96,11 @@ class SiteClients {
     bool is_packed = false;
     Duration deadline{0};
     std::optional<Sequence> reads_from = {};  // An update has none.
+    bool is_linearizable = false;
   };
   void request(Request request, Completed completed);
-  bool takes_packs();
+  bool takes_packs() { return believes_in(Feature::kPacks); }
+  bool tries_quorum_reads();
   void await_signal(wire::SignalWait wait, Completed completed);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
   struct WaitingRequest {
@@ -133,6 +138,7 @@ class SiteClients {
     Duration extra_delay{0};  // of its client when it asked
     Duration longest{0};
     Sequence seen = 0;
+    CounterFloors floors;       // when it began to read
     std::uint64_t request = 0;  // as in Hops
   };
 
@@ -161,6 +167,8 @@ class SiteClients {
   void write_completed(User& user, const Bytes& result, Sequence sequence);
   void order_completed(const client::Completion& completion);
   void check_read(const User& user, const Bytes& result, Sequence sequence);
+  void check_linearizable(const User& user, const kv::Response& response);
+  bool believes_in(Feature feature);
   void perform(client::Client& client, client::Output output);
 
   const SiteId site_;

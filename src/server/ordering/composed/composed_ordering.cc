@@ -526,6 +526,12 @@ void ComposedOrdering::seal_output() { shared_.seal_output(voting(), is_paced(),
 
 // --- questions
 
+// Another site could commit first. A server that may not vote may have forgotten what it prepared.
+std::optional<Sequence> ComposedOrdering::read_horizon() const {
+  if (epoch_.cluster.sites.size() > 1 || !voting()) return std::nullopt;
+  return agreement_.highest_prepared();
+}
+
 Ordering::Memory ComposedOrdering::memory() const {
   if (machine_.memory().learns()) return Memory::kSiteHasLostState;
   return gate_.is_recovering() ? Memory::kServerHasLostState : Memory::kIntact;

@@ -56,6 +56,8 @@ class ComposedOrdering final : public Ordering {
 
   bool voting() const override { return gate_.voting(); }
   bool may_read() const override { return recovery_.may_read(); }
+  std::optional<Sequence> read_horizon() const override;
+  Sequence executed_batches() const override { return machine_.executed(); }
   Memory memory() const override;
   bool has_heard_from(ServerId other) const override;
   Stable stable() const override { return {agreement_.progress().stable, machine_.wide().stable}; }

@@ -42,6 +42,7 @@ class SiteAgreement {
   const CheckpointVotes& checkpoint_votes() const { return checkpoint_votes_; }
 
   agreement::Progress progress() const { return core_->progress(); }
+  Sequence highest_prepared() const { return core_->highest_prepared(); }
   bool can_propose() const { return core_->can_propose(); }
   bool is_spare(const wire::AgreementMessage& vote) const { return core_->is_spare(vote); }
   const metrics::Counters& rejections() const { return core_->rejections(); }
