@@ -63,11 +63,15 @@ void Admission::add(Stage stage, const Lane& lane, Task task) {
 
 std::optional<Admission::Turn> Admission::take(Stage stage, Duration now) {
   Queues& all = queues(stage);
-  const auto next = std::ranges::min_element(all.waiting, {}, [now](const auto& entry) {
-    return std::pair(entry->second.paused_until > now, entry->second.used);
+  const auto must_wait = [now](const Queue& one) {
+    return one.is_blocked || one.paused_until > now;
+  };
+  const auto next = std::ranges::min_element(all.waiting, {}, [&](const auto& entry) {
+    return std::pair(must_wait(entry->second), entry->second.used);
   });
-  if (next == all.waiting.end() || (*next)->second.paused_until > now) return std::nullopt;
+  if (next == all.waiting.end() || must_wait((*next)->second)) return std::nullopt;
   auto& [lane, queue] = **next;
+  queue.is_blocked = limits_.keeps_order;
   all.level = queue.used = std::max(all.level, queue.used);
   Turn turn{lane, std::move(queue.tasks.front())};
   queue.tasks.pop_front();
@@ -77,6 +81,7 @@ std::optional<Admission::Turn> Admission::take(Stage stage, Duration now) {
 
 void Admission::finished(Stage stage, const Lane& lane, Duration begun, Duration now) {
   Queue& queue = queues(stage).lanes.at(lane);
+  queue.is_blocked = false;
   const Duration took = now - begun;
   queue.used += took;
   if (stage != Stage::kStep || !lane.reads || took < kSlowRead) return;
@@ -90,8 +95,9 @@ Admission::Backlog Admission::backlog(Stage stage, Duration now) const {
   Backlog backlog;
   for (const auto& entry : stages_.at(static_cast<std::size_t>(stage)).waiting) {
     const Queue& queue = entry->second;
+    if (queue.is_blocked) continue;
     if (queue.paused_until <= now) {
-      backlog.ready += queue.tasks.size();
+      backlog.ready += limits_.keeps_order ? 1 : queue.tasks.size();
     } else if (!backlog.resume || queue.paused_until < *backlog.resume) {
       backlog.resume = queue.paused_until;
     }

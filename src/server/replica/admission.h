@@ -30,13 +30,20 @@ class Admission {
     std::size_t open_bytes = 8 << 20;
     int repeats = 2048;  // of one key in each lease
     Duration lease = 2s;
+    // Only one task of a lane runs at a time, so that its frames cannot overtake each other.
+    bool keeps_order = false;
   };
   static Limits client_limits(const ClusterConfig& config, SiteId site);
+  // Further frames of a server are dropped, and come again by retransmission. Its reports carry no
+  // numbers, so an older one must not overtake a newer one.
+  static Limits server_limits() {
+    return {.source_bytes = 32 << 20, .total_bytes = SIZE_MAX, .keeps_order = true};
+  }
   static constexpr std::size_t kFrameOverhead = 1 << 10;  // counted in addition to its bytes
 
   // A frame is first verified and then given to the server, and it waits before each stage.
   enum class Stage { kVerify, kStep };
-  // The frames of one lane are served in order.
+  // The frames of one lane begin to be served in order.
   struct Lane {
     Bytes source;
     bool reads = false;  // all that a client sends except updates
@@ -89,6 +96,7 @@ class Admission {
     std::deque<Task> tasks;
     Duration used{0};
     Duration paused_until = kLongAgo;
+    bool is_blocked = false;  // by its running task, under Limits::keeps_order
   };
   struct Queues {
     std::map<Lane, Queue> lanes;

@@ -40,6 +40,18 @@ Bytes served_in_turn(Admission& admission, int count) {
   return order;
 }
 
+TEST(Admission, ALaneThatKeepsItsOrderRunsOneTaskAtATime) {
+  Admission admission({.keeps_order = true});
+  for (const char* source : {"a", "a", "b"}) admission.add(Stage::kVerify, {source}, [] {});
+  EXPECT_EQ(admission.backlog(Stage::kVerify, 0s).ready, 2U);
+  EXPECT_EQ(admission.take(Stage::kVerify, 0s).value().lane.source, "a");
+  EXPECT_EQ(admission.take(Stage::kVerify, 0s).value().lane.source, "b");
+  EXPECT_FALSE(admission.take(Stage::kVerify, 0s).has_value());
+  EXPECT_EQ(admission.backlog(Stage::kVerify, 0s).ready, 0U);
+  admission.finished(Stage::kVerify, {"a"}, 0s, 1ms);
+  EXPECT_EQ(admission.take(Stage::kVerify, 1ms).value().lane.source, "a");
+}
+
 TEST(Admission, TimeIsSharedAndNotSavedUp) {
   Admission admission({});
   for (int i = 0; i < 1000; ++i) admission.add(Stage::kVerify, {"s"}, [] {});

@@ -56,7 +56,11 @@ Result<wire::ClientMessage> OperatorRequests::cut(const Bytes& key, const wire::
 Status OperatorRequests::mark_store(std::uint32_t rules) {
   if (Rules(marked_rules_).includes(Rules(rules))) return {};
   Status status = store_.require_rules(rules);
-  if (status) marked_rules_ = rules;
+  // Several threads may mark the store at once, and the highest version must remain.
+  std::uint32_t marked = marked_rules_;
+  while (status && !Rules(marked).includes(Rules(rules))) {
+    if (marked_rules_.compare_exchange_weak(marked, rules)) break;
+  }
   return status;
 }
 

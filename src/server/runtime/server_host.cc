@@ -15,9 +15,6 @@ namespace {
 
 using Stage = Inbox::Stage;
 
-// Frames beyond this are dropped, and come again by retransmission.
-constexpr replica::Admission::Limits kLimitsOfServers{32 << 20, SIZE_MAX};
-
 // The server uses none of these numbers.
 constexpr step::TimerId kThrottleTimer = 0;
 constexpr step::TimerId kWriteTimer = 1;
@@ -64,7 +61,7 @@ ServerHost::ServerHost(ServerHostOptions options)
       old_clients_(options_.directory),
       readiness_(options_.check_next),
       votes_(options_.config, options_.self),
-      from_servers_(kLimitsOfServers, verifying_, loop_, kServersTimer),
+      from_servers_(replica::Admission::server_limits(), verifying_, loop_, kServersTimer),
       from_clients_(replica::Admission::client_limits(options_.config, options_.self.site),
                     verifying_clients_, loop_, kClientsTimer),
       loop_(team_,
