@@ -222,8 +222,8 @@ void tell_of_compression(const std::string& text) {
   fmt::print(
       "Traffic between sites is compressed. Someone who can both write values and watch\n"
       "those links may learn secrets from its length; see steward-fault-model(7). To turn it\n"
-      "off, set `compression = false` in each server's /etc/steward/cluster.toml, and\n"
-      "restart the servers one at a time.\n");
+      "off, set `compression = false` in /etc/steward/cluster.toml on every machine,\n"
+      "including the operator's, and restart the servers one at a time.\n");
 }
 
 int run(const InitFlags& flags) {

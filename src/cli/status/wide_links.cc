@@ -169,7 +169,11 @@ std::optional<RateAdvice> advise_on_window(const ClusterConfig& config, const St
   const std::string held = fmt::format(
       "The leader's window holds updates back at {} while the links have no queue, because ",
       rough_rate(ordered));
-  if (stated > ordered) {
+  // Compressed updates can fill the window without filling links of the stated rate.
+  std::uint64_t carried = 0;
+  for (const WideLink& link : wide_links(config, statuses))
+    carried = std::max(carried, link.most_rate);
+  if (stated > (carried == 0 ? ordered : std::min(ordered, carried))) {
     if (!latency) return std::nullopt;
     return RateAdvice{"window", "latency_too_low", held + "wide_latency is too low.",
                       command_to_state("", latency)};
