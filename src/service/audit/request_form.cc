@@ -42,7 +42,8 @@ Form form_of(BytesView payload, Rules rules) {
 }  // namespace
 
 std::optional<Request> parse_wrapped(BytesView payload, Rules rules) {
-  if (form_of(payload, rules) != Form::kWrapped) return std::nullopt;
+  const Form form = form_of(payload, rules);
+  if (form != Form::kWrapped) return std::nullopt;
   Request request;
   if (!request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
     return std::nullopt;
@@ -52,7 +53,8 @@ std::optional<Request> parse_wrapped(BytesView payload, Rules rules) {
 }
 
 Plain plain_form_of(BytesView payload, Rules rules) {
-  if (form_of(payload, rules) != Form::kPlain) return Plain::kNo;
+  const Form form = form_of(payload, rules);
+  if (form != Form::kPlain) return Plain::kNo;
   kv::Request request;
   if (!request.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) return Plain::kNo;
   return request.can_track() ? Plain::kCanTrack : Plain::kUntracked;
