@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "config/units.h"
+#include "server/runtime/counters.h"
 #include "wire/link_load.h"
 #include "wire/status_counters.h"
 #include "wire/windows.h"
@@ -151,6 +152,19 @@ std::optional<RateAdvice> advise_on_full_link(const ClusterConfig& config,
       command_to_state(rate, missing_latency(config, statuses))};
 }
 
+// Compressed updates can fill the window without filling links of the stated rate.
+std::uint64_t rate_on_links(const ClusterConfig& config, const Statuses& statuses,
+                            std::uint64_t ordered) {
+  const auto has_compressed = [](const auto& entry) {
+    return wire::counter_of(entry.second, runtime::counters::kCompressionSaved) > 0;
+  };
+  if (std::ranges::none_of(statuses, has_compressed)) return ordered;
+  std::uint64_t carried = 0;
+  for (const WideLink& link : wide_links(config, statuses))
+    carried = std::max(carried, link.most_rate);
+  return std::min(ordered, carried);
+}
+
 // Only the leader knows that its window holds updates back, but all see whether it is outgrown.
 std::optional<RateAdvice> advise_on_window(const ClusterConfig& config, const Statuses& statuses) {
   std::set<ServerId> witnesses;
@@ -169,11 +183,7 @@ std::optional<RateAdvice> advise_on_window(const ClusterConfig& config, const St
   const std::string held = fmt::format(
       "The leader's window holds updates back at {} while the links have no queue, because ",
       rough_rate(ordered));
-  // Compressed updates can fill the window without filling links of the stated rate.
-  std::uint64_t carried = 0;
-  for (const WideLink& link : wide_links(config, statuses))
-    carried = std::max(carried, link.most_rate);
-  if (stated > (carried == 0 ? ordered : std::min(ordered, carried))) {
+  if (stated > rate_on_links(config, statuses, ordered)) {
     if (!latency) return std::nullopt;
     return RateAdvice{"window", "latency_too_low", held + "wide_latency is too low.",
                       command_to_state("", latency)};

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/status/testing/connected_sites.h"
+#include "server/runtime/counters.h"
 #include "wire/status_counters.h"
 
 namespace steward::cli {
@@ -90,6 +91,18 @@ TEST_F(WideLinks, ALiarChoosesNeitherTheRateNorTheDirectionOfAFullLink) {
   config.topology.wide.rate_bits_per_s = 2'000'000;
   load({1, 3}, {0, 3}).set_backlog_percent(100);
   EXPECT_EQ(advice().setting, "");
+}
+
+TEST_F(WideLinks, CompressionDoesNotMakeACorrectRateTooLow) {
+  for (ServerIndex server = 0; server < 3; ++server) outgrows({0, server}, 90);
+  config.topology.wide.rate_bits_per_s = 50'000'000;
+  config.topology.wide.latency = 25ms;
+  load({0, 0}, {1, 0}).set_sent_bytes_per_s(5'000'000);
+  EXPECT_EQ(advice().setting, "too_low");
+  wire::add_counter(statuses[{0, 0}], runtime::counters::kCompressionSaved, 1'000'000);
+  EXPECT_EQ(advice().setting, "");
+  load({0, 0}, {1, 0}).set_sent_bytes_per_s(10'000'000);
+  EXPECT_EQ(advice().setting, "too_low");
 }
 
 TEST_F(WideLinks, AnOutgrownWindowMattersOnlyWhileItHoldsUpdatesBack) {
