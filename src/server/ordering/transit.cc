@@ -12,6 +12,9 @@ constexpr Duration kTransitTick = 100ms;
 // So many large updates are expected for one that was seen.
 constexpr std::size_t kMoreOfTheSame = 8;
 constexpr Duration kUpdateIsRecentFor = 10s;
+// An update of this size is a body. The exchange of bodies lets each crossing of a full link queue
+// for half a second, and an update needs up to four.
+constexpr std::size_t kQueueingUpdateBytes = 2 << 10;
 constexpr Duration kTimeInQueues = 2s;
 // Stands for all servers of other sites, as this server does for those of its own.
 constexpr ServerId kElsewhere{UINT32_MAX, 0};

@@ -19,10 +19,6 @@ namespace steward::ordering {
 
 class Transit {
  public:
-  // An update of this size is a body. The exchange of bodies lets each crossing of a full link
-  // queue for half a second, and an update needs up to four.
-  static constexpr std::size_t kQueueingUpdateBytes = 2 << 10;
-
   // `box` outlives this.
   Transit(const ClusterConfig& config, step::Outbox& box) : times_(config), box_(box) {}
 

@@ -398,10 +398,7 @@ void WiredServer::on_update(step::ConnectionId connection, const verify::Checked
 
 void WiredServer::on_query(step::ConnectionId connection, const wire::Query& query) {
   if (!wire::is_probe(query)) {
-    // Trusted nodes would order a read that gets no answer, which would end the restore.
-    if (execution_.is_restoring() && !epoch_.keys->has_executors()) {
-      return box_.count(state::counters::kHeldBackByRestore);
-    }
+    if (execution_.holds_back_reads()) return box_.count(state::counters::kHeldBackByRestore);
     if (!execution_.has_state() || !ordering_->may_read())
       return box_.count(ordering::counters::kReadRefused);
   }

@@ -154,8 +154,8 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
   // The next epoch may have acknowledged writes already.
   if (query.linearizable() && execution_.has_ended())
     return box_.count(counters::kQuorumReadRefused);
-  // A restore may have begun while the read has waited. Executors answer during a restore.
-  if (execution_.is_restoring() && !wire::is_probe(query) && receipt_ == nullptr) {
+  // A restore may have begun while the read has waited.
+  if (execution_.holds_back_reads() && !wire::is_probe(query)) {
     return box_.count(counters::kHeldBackByRestore);
   }
   step::ToClient answer{connection, {}, {}};

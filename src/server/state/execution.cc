@@ -46,6 +46,7 @@ void Execution::execute_update(BytesView item) {
   // A repeat gets no reply, which could be far larger than the repeat. A client that has missed the
   // first reply asks again.
   if (decision->verdict != Sessions::Verdict::kExecute) return;
+  new_bytes_.add(item.size());
   Bytes result = apply(update, decision->signed_update.update());
   if (makes_replies_) replies_.push_back(sessions_.first_reply(*decision, result));
   sessions_.record(*decision, std::move(result));

@@ -42,6 +42,9 @@ class Execution : public site::Application, public step::OrderState {
   site::BacklogStore* backlog() override { return pages_.backlog(); }
   Sequence executed() const override { return progress_.executed(); }
   std::uint64_t updates() const override { return progress_.updates(); }
+  // Trusted nodes would order a read that gets no answer, which would end the restore.
+  bool holds_back_reads() const { return is_restoring() && (!keys_ || !keys_->has_executors()); }
+  step::NewBytes new_bytes() const override { return new_bytes_; }
   Rules rules() const override { return progress_.rules(); }
 
   // These four are as in ExecutionProgress.
@@ -91,6 +94,7 @@ class Execution : public site::Application, public step::OrderState {
   bool makes_replies_ = true;
   std::vector<step::Executed> done_;
   std::vector<wire::Reply> replies_;
+  step::NewBytes new_bytes_;
 };
 
 }  // namespace steward::state

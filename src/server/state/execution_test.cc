@@ -35,6 +35,7 @@ TEST_F(ExecutionTest, ExecutesAndAnswersEachUpdateOnce) {
   execute({first, first, update(1, 2, "x2")});
   EXPECT_EQ(execution_.service().read("", "x"), "x1x2");
   EXPECT_EQ(execution_.updates(), 2U);
+  EXPECT_EQ(execution_.new_bytes().all, 2 * first.size());
   const auto replies = execution_.take_replies();
   ASSERT_EQ(replies.size(), 2U);
   EXPECT_EQ(replies[0].result(), "x1");

@@ -6,6 +6,7 @@
 // all sites, and exist only in the composable architecture. Not thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -18,6 +19,20 @@
 
 namespace steward::step {
 
+// The bytes of the updates that this run of a server has executed. Items of a batch that were
+// executed before do not count, so a leader cannot add to them by padding. They are not replicated.
+struct NewBytes {
+  static constexpr std::size_t kLargeUpdate = 2 << 10;
+
+  void add(std::size_t update_bytes) {
+    all += update_bytes;
+    if (update_bytes >= kLargeUpdate) large += update_bytes;
+  }
+
+  std::uint64_t all = 0;
+  std::uint64_t large = 0;
+};
+
 // What has been executed. Most parts of an ordering need only this.
 class OrderState {
  public:
@@ -25,6 +40,7 @@ class OrderState {
 
   virtual Sequence executed() const = 0;  // the last global sequence number
   virtual std::uint64_t updates() const = 0;
+  virtual NewBytes new_bytes() const = 0;
   virtual Rules rules() const = 0;
 
   // Whether the update has been executed, or never can be.

@@ -35,6 +35,7 @@ void OrderTable::execute_update(BytesView item) {
   finished_.push_back(decision->key);
   if (keys_.is_operator(decision->key.client)) follow_operator(decision->update);
   progress_.count_update();
+  new_bytes_.add(item.size());
   sessions_.record(*decision, {});
 }
 

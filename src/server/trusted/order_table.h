@@ -38,6 +38,7 @@ class OrderTable final : public site::Application, public step::OrderState, publ
   Sequence executed() const override { return progress_.executed(); }
   // A client-side batch counts as one update, except in a state of other sites.
   std::uint64_t updates() const override { return progress_.updates(); }
+  step::NewBytes new_bytes() const override { return new_bytes_; }
   // The executors send the replies. The host learns that these updates are no longer open.
   std::vector<site::UpdateKey> send_replies() override;
 
@@ -77,6 +78,7 @@ class OrderTable final : public site::Application, public step::OrderState, publ
   BacklogPages backlog_;
   std::optional<std::pair<Sequence, delivery::PageImage>> held_;
   std::vector<site::UpdateKey> finished_;
+  step::NewBytes new_bytes_;
 };
 
 }  // namespace steward::trusted

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <numeric>
 #include <utility>
-#include <vector>
 
 #include "common/probe.h"
 #include "server/ordering/composed/timeout_votes.h"
@@ -51,7 +49,7 @@ Duration time_for_batches(const OrderingConfig& ordering, const Transit& transit
 }
 
 // A server does not judge its own site or a convicted one, so it might need several rotations to
-// find every site slow. One of F+1 slow sites is correct, which shows that the budget is too small.
+// find every site slow. F+1 slow sites in a row include a correct one, so the budget is too small.
 Debt::Terms leader_site_terms(const ClusterConfig& config) {
   return {wide_view_change(config), config.timeouts.wide_view_change_cap,
           config.quorums().one_correct()};
@@ -112,34 +110,16 @@ std::optional<Duration> LeaderSitePace::usual_allowance() const {
 // A leader site that executes so much within each allowance is saturated, and not slow.
 void LeaderSitePace::follow_load() {
   const OrderingConfig& ordering = epoch_.cluster.ordering;
-  large_bytes_ += take_new_large_bytes();
-  const bool is_full_of_bytes = large_bytes_ >= ordering.max_batch_bytes / 2;
+  // A thin link is full long before a batch has its number of updates.
+  const std::uint64_t large_bytes = order_.new_bytes().large;
+  const bool is_full_of_bytes = large_bytes - executed_large_bytes_ >= ordering.max_batch_bytes / 2;
   if (!is_full_of_bytes && order_.updates() - executed_updates_ < saturating_updates(ordering)) {
     return;
   }
   if (is_full_of_bytes) probe<"large updates saturate the leader site">();
   executed_updates_ = order_.updates();
-  large_bytes_ = 0;
+  executed_large_bytes_ = large_bytes;
   excused_at_ = box_.now();
-}
-
-// A thin link is full long before a batch has its number of updates. The new items are taken to be
-// the smallest ones, so that padding cannot add to their bytes.
-std::size_t LeaderSitePace::take_new_large_bytes() {
-  const Sequence committed = machine_.wide().committed;
-  const Sequence counted = std::exchange(counted_.batches, committed);
-  const std::uint64_t updates =
-      order_.updates() - std::exchange(counted_.updates, order_.updates());
-  std::vector<std::size_t> sizes;
-  for (Sequence n = committed; n > counted; --n) {
-    const wire::BatchPtr batch = machine_.wide_agreement().core().committed_batch(n);
-    if (!batch) return 0;
-    for (const Bytes& item : batch->items) sizes.push_back(item.size());
-  }
-  std::ranges::sort(sizes);
-  sizes.resize(std::min<std::size_t>(sizes.size(), updates));
-  std::erase_if(sizes, [](std::size_t size) { return size < Transit::kQueueingUpdateBytes; });
-  return std::accumulate(sizes.begin(), sizes.end(), std::size_t{0});
 }
 
 void LeaderSitePace::on_timer(const Position& now) {

@@ -3,7 +3,6 @@
 // (docs/protocols/pace.md#the-leader-site). All times are real. It is not thread-safe.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -40,7 +39,6 @@ class LeaderSitePace {
   bool is_timed(const site::UpdateKey& key) const;
   std::optional<Duration> usual_allowance() const;
   void follow_load();
-  std::size_t take_new_large_bytes();
   bool has_overdue_late_update(Duration overdue_if_before);
   void vote_against_unwanted();
   void vote();
@@ -61,11 +59,7 @@ class LeaderSitePace {
   Duration charged_until_{0};
   Duration next_vote_at_{0};  // against an unwanted site
   std::uint64_t executed_updates_ = 0;
-  std::size_t large_bytes_ = 0;  // of the large updates since the last saturation
-  struct Counted {
-    Sequence batches = 0;
-    std::uint64_t updates = 0;
-  } counted_;  // `large_bytes_` includes what was executed up to here.
+  std::uint64_t executed_large_bytes_ = 0;
   std::map<site::UpdateKey, Duration> late_since_;
 };
 

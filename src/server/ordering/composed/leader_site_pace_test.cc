@@ -80,6 +80,20 @@ TEST_F(LeaderSitePaceTest, AFullBatchInEachAllowanceExcusesTheWait) {
   EXPECT_GT(debt(), 0ms);
 }
 
+TEST_F(LeaderSitePaceTest, HalfABatchOfLargeUpdatesInEachAllowanceExcusesTheWait) {
+  forward(1);
+  Sequence sequence = 0;
+  for (const std::size_t bytes : {step::NewBytes::kLargeUpdate, step::NewBytes::kLargeUpdate - 1}) {
+    const std::size_t items = epoch_.cluster.ordering.max_batch_bytes / 2 / bytes + 1;
+    for (int i = 0; i < 25; ++i) {
+      state_.application.execute(++sequence,
+                                 wire::make_batch(std::vector(items, Bytes(bytes, 'x'))));
+      run(80ms);
+    }
+    EXPECT_EQ(debt() > 0ms, bytes < step::NewBytes::kLargeUpdate);
+  }
+}
+
 TEST_F(LeaderSitePaceTest, TimesNeitherLargeNorSettledUpdatesNorThoseOfAHeavyClient) {
   router_.on_client_update(update(1, Bytes(wire::kBulkBytes, 'x')), 0);
   forward(2);

@@ -1,8 +1,6 @@
 #include "server/ordering/steward/batch_executor.h"
 
-#include <algorithm>
 #include <cstddef>
-#include <numeric>
 #include <utility>
 
 #include "common/check.h"
@@ -155,9 +153,11 @@ void BatchExecutor::execute(const std::vector<agreement::Commit>& commits) {
   for (const auto& [sequence, batch] : commits) {
     if (sequence <= state_.order.executed()) continue;  // The snapshot already holds it.
     const std::uint64_t before_batch = state_.order.updates();
+    const std::uint64_t bytes_before = state_.order.new_bytes().all;
     state_.application.execute(sequence, batch);
     parts_.renewals.execute(*batch);
-    count_new_updates(*batch, state_.order.updates() - before_batch);
+    count_new_updates(state_.order.updates() - before_batch,
+                      state_.order.new_bytes().all - bytes_before);
     if (parts_.pool.on_executed(*batch)) served = true;
     if (!replaying_) parts_.transit.committed(*batch);
     parts_.flow.on_ordered(sequence, *batch);
@@ -172,19 +172,11 @@ void BatchExecutor::execute(const std::vector<agreement::Commit>& commits) {
   }
 }
 
-// The new items are taken to be the smallest ones, so that padding cannot add to their bytes.
-void BatchExecutor::count_new_updates(const wire::Batch& batch, std::uint64_t updates) {
+void BatchExecutor::count_new_updates(std::uint64_t updates, std::size_t bytes) {
   if (replaying_ || updates == 0) return;
-  std::vector<std::size_t> sizes;
-  sizes.reserve(batch.items.size());
-  for (const Bytes& item : batch.items) sizes.push_back(item.size());
-  if (updates < sizes.size()) {
-    std::ranges::sort(sizes);
-    sizes.resize(updates);
-  }
   ++new_updates_.batches;
   new_updates_.updates += updates;
-  new_updates_.bytes = std::accumulate(sizes.begin(), sizes.end(), new_updates_.bytes);
+  new_updates_.bytes += bytes;
 }
 
 // What the own site has certified belongs to this server's history, even during a fork.

@@ -65,7 +65,7 @@ class BatchExecutor {
   void perform(hierarchy::Actions actions);
   void report_execution();
   void execute(const std::vector<agreement::Commit>& commits);
-  void count_new_updates(const wire::Batch& batch, std::uint64_t updates);
+  void count_new_updates(std::uint64_t updates, std::size_t bytes);
   bool wants(const hierarchy::SiteWord& checkpoint) const;
 
   const EpochConfig& epoch_;

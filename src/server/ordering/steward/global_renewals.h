@@ -37,6 +37,7 @@ class GlobalRenewals final : public step::OrderState {
 
   Sequence executed() const override { return order_.executed(); }
   std::uint64_t updates() const override { return order_.updates() + steps_; }
+  step::NewBytes new_bytes() const override { return order_.new_bytes(); }
   Rules rules() const override { return order_.rules(); }
   bool settled(const site::UpdateKey& key) const override;
   bool due(const site::UpdateKey& key) const override;

@@ -27,6 +27,11 @@ class FakeState : public step::OrderState,
 
   Sequence executed() const override { return application.executed().size(); }
   std::uint64_t updates() const override { return application.updates().size(); }
+  step::NewBytes new_bytes() const override {
+    step::NewBytes bytes;
+    for (const Bytes& update : application.updates()) bytes.add(update.size());
+    return bytes;
+  }
   Rules rules() const override { return application.rules(); }
   bool settled(const site::UpdateKey& key) const override { return application.settled(key); }
   bool due(const site::UpdateKey& key) const override { return !settled(key); }
