@@ -368,6 +368,35 @@ TEST(Promises, WaitForTheDisk) {
   EXPECT_TRUE(paxos.hasty().empty());
 }
 
+// --- quorum reads
+
+TEST(QuorumReadsOfAServer, AreAnsweredOnlyWhileItMayVote) {
+  RunningSite site(one_site(4, LocalProtocol::kPbft));
+  std::vector<wire::QueryReply> replies;
+  site.watch = [&replies](ServerIndex /*server*/, const step::Output& output) {
+    for (const step::ToClient& answer : output.to_clients) {
+      if (answer.message.has_query_reply()) replies.push_back(answer.message.query_reply());
+    }
+  };
+  const auto read = [&](bool is_linearizable) {
+    wire::ClientMessage message;
+    message.mutable_query()->set_payload("x");
+    message.mutable_query()->set_linearizable(is_linearizable);
+    site.send(0, message);
+    site.pass(100ms);
+    return std::exchange(replies, {});
+  };
+  site.start(0);  // It cannot tell an empty store from a lost one until its peers answer.
+  EXPECT_EQ(read(false).size(), 1U);
+  EXPECT_TRUE(read(true).empty());
+  for (ServerIndex server = 1; server < 4; ++server) site.start(server);
+  site.run();
+  site.pass(60s);
+  const auto answered = read(true);
+  ASSERT_EQ(answered.size(), 1U);
+  EXPECT_TRUE(answered[0].linearizable());
+}
+
 // --- what a server says of its work
 
 class UpdatesWait : public ::testing::TestWithParam<std::pair<LocalProtocol, WideProtocol>> {};

@@ -64,6 +64,10 @@ class RunningSite {
     wire::ClientMessage message;
     ASSERT_TRUE(message.mutable_update()->ParseFromString(
         site::testing::signed_update(keys_, *keys_.client, 1, timestamp, "x")));
+    send(server, message);
+  }
+  // A message in the name of the client.
+  void send(ServerIndex server, const wire::ClientMessage& message) {
     verify::Work work;
     auto checked = nodes_[server]->verifier.from_client(keys_.client->public_key(),
                                                         message.SerializeAsString(), work);
