@@ -14,13 +14,14 @@
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "common/time.h"
+#include "wire/body_size.h"
 
 namespace steward::bodies {
 
 using FramePtr = std::shared_ptr<const Bytes>;
 
 // A smaller frame has no body, and travels as it is.
-inline constexpr std::size_t kLeastBodyBytes = 2 << 10;
+inline constexpr std::size_t kLeastBodyBytes = wire::kLeastBodyBytes;
 
 // The frames of the exchange begin with this byte, and no envelope does.
 inline constexpr char kFrameTag = 4;

@@ -4,6 +4,7 @@
 
 #include "server/ordering/counters.h"
 #include "wire/batch.h"
+#include "wire/body_size.h"
 
 namespace steward::ordering {
 namespace {
@@ -12,9 +13,8 @@ constexpr Duration kTransitTick = 100ms;
 // So many large updates are expected for one that was seen.
 constexpr std::size_t kMoreOfTheSame = 8;
 constexpr Duration kUpdateIsRecentFor = 10s;
-// An update of this size is a body. The exchange of bodies lets each crossing of a full link queue
-// for half a second, and an update needs up to four.
-constexpr std::size_t kQueueingUpdateBytes = 2 << 10;
+// The exchange of bodies lets each crossing of a full link queue for half a second, and an update
+// needs up to four.
 constexpr Duration kTimeInQueues = 2s;
 // Stands for all servers of other sites, as this server does for those of its own.
 constexpr ServerId kElsewhere{UINT32_MAX, 0};
@@ -90,7 +90,7 @@ Duration Transit::time_for_queues(Duration timeout) const {
 }
 
 void Transit::saw(std::size_t bytes) {
-  if (bytes >= kQueueingUpdateBytes) queues_until_ = box_.now() + kUpdateIsRecentFor;
+  if (bytes >= wire::kLeastBodyBytes) queues_until_ = box_.now() + kUpdateIsRecentFor;
   if (bytes >= largest_update_ || box_.now() >= largest_update_until_) {
     largest_update_ = bytes;
     largest_update_until_ = box_.now() + kUpdateIsRecentFor;

@@ -16,13 +16,14 @@
 #include "protocol/site/application.h"
 #include "steward/state_machine.h"
 #include "wire/agreement.pb.h"
+#include "wire/body_size.h"
 
 namespace steward::step {
 
 // The bytes of the updates that this run of a server has executed. Items of a batch that were
 // executed before do not count, so a leader cannot add to them by padding. They are not replicated.
 struct NewBytes {
-  static constexpr std::size_t kLargeUpdate = 2 << 10;
+  static constexpr std::size_t kLargeUpdate = wire::kLeastBodyBytes;
 
   void add(std::size_t update_bytes) {
     all += update_bytes;
