@@ -252,7 +252,8 @@ std::string describe_session(const Session& session, Instant now, std::size_t lo
          " lib-ver=" + session.library_version.substr(0, longest);
 }
 
-InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
+InfoText describe_gateway(const Shared& shared, const Session& session,
+                          const kv::Command& command) {
   InfoBuilder info(command);
   if (info.begin("server", "Server")) {
     info.line("redis_version", kRedisVersion);
@@ -284,6 +285,8 @@ InfoText describe_gateway(const Shared& shared, const kv::Command& command) {
   }
   if (info.begin("steward", "Steward")) {
     info.line("steward_read", shared.linearizable_reads ? "linearizable" : "local");
+    // CLIENT INFO cannot show this, because some libraries fail on an unknown flag there.
+    info.line("steward_client_linearizable", session.linearizable_reads ? "on" : "off");
     info.line("steward_wrong_passwords", std::to_string(shared.wrong_passwords.count()));
     info.line("steward_failed_handshakes", std::to_string(shared.failed_handshakes.count()));
     info.line("steward_foreign_connections", std::to_string(shared.foreign.count()));

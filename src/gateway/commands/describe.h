@@ -32,6 +32,6 @@ struct InfoText {
   bool wants_keyspace = false;
   bool wants_memory = false;
 };
-InfoText describe_gateway(const Shared& shared, const kv::Command& command);
+InfoText describe_gateway(const Shared& shared, const Session& session, const kv::Command& command);
 
 }  // namespace steward::gateway

@@ -398,7 +398,7 @@ void Connection::run_inquiry(Inquiry inquiry, const kv::Command& command) {
 }
 
 void Connection::run_info(const kv::Command& command) {
-  InfoText info = describe_gateway(shared_, command);
+  InfoText info = describe_gateway(shared_, session_, command);
   info.wants_keyspace = info.wants_keyspace && guard_.may_count_keys();
   if (!info.wants_keyspace && !info.wants_memory) {
     kv::Value value;

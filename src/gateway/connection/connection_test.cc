@@ -76,6 +76,18 @@ TEST_F(ConnectionTest, OneConnectionCanChooseLinearizableReads) {
   EXPECT_EQ(ask("CLIENT LINEARIZABLE OFF\nGET a\n"), std::pair(false, true));
 }
 
+TEST_F(ConnectionTest, InfoShowsWhetherThisConnectionHasChosenLinearizableReads) {
+  const auto shows = [this](const std::string& commands, const std::string& line) {
+    EXPECT_FALSE(send(commands + "INFO steward\n").has_value());
+    return output().find("\n" + line + "\r\n") != std::string::npos;
+  };
+  EXPECT_TRUE(shows("", "steward_client_linearizable:off"));
+  EXPECT_TRUE(shows("CLIENT LINEARIZABLE ON\n", "steward_client_linearizable:on"));
+  EXPECT_TRUE(shows("", "steward_read:local"));
+  shared_.linearizable_reads = true;
+  EXPECT_TRUE(shows("CLIENT LINEARIZABLE OFF\n", "steward_client_linearizable:off"));
+}
+
 TEST_F(ConnectionTest, NothingOvertakesTheRequestUnderWay) {
   const auto first = send("SET a 1\n");
   ASSERT_TRUE(first.has_value());
