@@ -19,7 +19,8 @@ void IdleCompaction::start() {
 }
 
 bool IdleCompaction::is_idle() const {
-  return snapshots_.forest().figures().written - written_ < kIdleBytes;
+  const records::Forest::Figures now = snapshots_.forest().figures();
+  return std::max(now.written - written_, now.changed - changed_) < kIdleBytes;
 }
 
 void IdleCompaction::on_look_timer(Stable stable, std::uint64_t repaired_bytes) {
@@ -27,6 +28,7 @@ void IdleCompaction::on_look_timer(Stable stable, std::uint64_t repaired_bytes) 
   records::Forest& forest = snapshots_.forest();
   const bool idle = is_idle();
   written_ = forest.figures().written;
+  changed_ = forest.figures().changed;
   said_ = 0;
   if (snapshots_.transferring() || snapshots_.awaits_state()) return;
   forest.forget_loaded();

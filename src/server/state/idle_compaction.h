@@ -28,7 +28,7 @@ class IdleCompaction {
                      std::uint64_t repaired_bytes);  // TimerClass::kSpace with the number 0
   void on_work_timer();                              // and with 1
 
-  bool is_idle() const;  // little has been written since the last look
+  bool is_idle() const;  // little has been changed or written since the last look
   // The newest checkpoint holds much that has been deleted, and no other has come for a while.
   bool wants_checkpoint(bool wide) const;
   // True once for each `turn` of that wish, and again after each look: it may have been lost.
@@ -49,6 +49,7 @@ class IdleCompaction {
   const std::uint64_t least_bytes_;
   step::Outbox& box_;
   std::uint64_t written_ = 0;  // at the last look
+  std::uint64_t changed_ = 0;  // likewise
 
   struct Oversized {
     Sequence seen = 0;    // the newest checkpoint, if it was so at the last look

@@ -15,6 +15,7 @@ class IdleServer {
  public:
   IdleServer() { STEWARD_CHECK(forest().open(store_).ok()); }
 
+  bool is_idle() const { return idle_.is_idle(); }
   records::Forest& forest() { return snapshots_.forest(); }
 
   void put(std::uint64_t first, std::uint64_t count) {
@@ -69,6 +70,15 @@ class IdleServer {
   records::Tree tree_{snapshots_.pages().forest()};
   Sequence sequence_ = 0;
 };
+
+TEST(IdleCompaction, AServerThatOverwritesTheSameKeysIsBusy) {
+  IdleServer server;
+  for (int round = 0; round < 20; ++round) server.put(0, 2);
+  ASSERT_EQ(server.forest().figures().written, 0U);
+  EXPECT_FALSE(server.is_idle());
+  server.tick(0);
+  EXPECT_TRUE(server.is_idle());
+}
 
 TEST(IdleCompaction, FreesWhatWasWrittenAndDeletedWhileAPassWasPaused) {
   IdleServer server;

@@ -29,12 +29,13 @@ TEST(Compaction, BoundsTheLogWithoutAnyCheckpoint) {
   Holder holder;
   fill_large(holder);
   const Bytes summary = holder.checkpoint()->root.summary();
-  for (int round = 0; round < 300; ++round) {
-    append_nothing(holder, 20);
+  for (int round = 0; round < 60; ++round) {
+    append_nothing(holder, kValues);
     if (holder.forest->should_save()) holder.save();
     ASSERT_LT(holder.forest->figures().on_tape,
               4 * holder.tree.stored_bytes() + 4 * holder.slack_bytes);
   }
+  EXPECT_GT(holder.forest->figures().written, 20 * holder.tree.stored_bytes());
   ASSERT_TRUE(holder.restart().ok());
   EXPECT_EQ(holder.stored->root.summary(), summary);
   EXPECT_EQ(holder.tree.get(spread(7)), "7" + Bytes(kValueBytes, 'v'));

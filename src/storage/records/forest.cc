@@ -19,6 +19,13 @@ constexpr std::uint64_t kBytesAroundRecord = 48;
 constexpr std::uint64_t kStepPart = 4;
 constexpr std::size_t kMostSuspects = 1024;  // further ones are found again later
 
+// A checkpoint can write megabytes at once, and one request should not wait for as many to be
+// moved. What remains stays within a few times the most that is written between two calls.
+std::uint64_t first_instalment(std::uint64_t written) {
+  constexpr std::uint64_t kLeastInstalment = 1 << 20;
+  return std::min(written, std::max(kLeastInstalment, written / 8));
+}
+
 Unreadable damaged_at(const Link& link, Range range) {
   return {{ErrorCode::kCorrupt, "the records at byte " + std::to_string(link.address) +
                                     " of the node log are damaged or lost"},
@@ -94,10 +101,12 @@ std::uint64_t Forest::live_bytes() const {
 // overwritten before it is old. Most snapshots are gone before they matter. If the tape grows too
 // long all the same, every node of every snapshot is moved, and twice as fast.
 void Forest::compact() {
-  const std::uint64_t written = written_ - std::exchange(written_at_compaction_, written_);
-  const std::uint64_t waste = written + std::exchange(erased_, 0);
   const std::uint64_t live = live_bytes();
   const bool held = end_ - needed_.first > 2 * live + live / 2 + slack_bytes_;
+  const std::uint64_t unpaid = written_ - written_at_compaction_;
+  const std::uint64_t written = held ? unpaid : first_instalment(unpaid);
+  written_at_compaction_ += written;
+  const std::uint64_t waste = written + std::exchange(erased_, 0);
   const std::uint64_t age = live + live / 4 + std::min(live / 4, slack_bytes_ / 2) + 2 * kGrain;
   const std::uint64_t horizon = end_ - std::min(end_, age);
   const bool old = std::ranges::any_of(trees_, [&](const auto& entry) {

@@ -94,9 +94,10 @@ class Forest {
     std::uint64_t cached = 0;
     std::uint64_t written = 0;    // in this run, for changes
     std::uint64_t compacted = 0;  // and for moving
+    std::uint64_t changed = 0;    // These were changed in memory, whether or not they are written.
   };
   Figures figures() const {
-    return {end_ - saved_.first, cache_.bytes() + recent_.bytes(), written_, compacted_};
+    return {end_ - saved_.first, cache_.bytes() + recent_.bytes(), written_, compacted_, changed_};
   }
 
   // --- damage (damage.h)
@@ -153,6 +154,7 @@ class Forest {
 
   std::uint64_t written_ = 0;
   std::uint64_t compacted_ = 0;
+  std::uint64_t changed_ = 0;
   std::uint64_t written_at_compaction_ = 0;
   std::uint64_t erased_ = 0;  // since then
   std::int64_t owed_ = 0;     // bytes to be moved

@@ -128,6 +128,28 @@ TEST(Records, AChangeWritesWhatItNeeds) {
   EXPECT_LT(written(), 16'000U);
 }
 
+// Each write of a large collection changes its head, and one of many leaves.
+TEST(Records, ThoseThatChangeOftenWaitForTheCheckpointWithinABudget) {
+  Holder holder;
+  holder.fill(50'000);
+  std::uint64_t next = 0;
+  const auto writes_before_a_spill = [&holder, &next](bool changes_head) {
+    holder.checkpoint();
+    const std::uint64_t written = holder.forest->figures().written;
+    const std::uint64_t first = next;
+    while (holder.forest->figures().written == written && next - first < 30'000) {
+      if (changes_head) holder.tree.put(spread(~0ULL), std::to_string(next));
+      holder.tree.put(spread(next), Bytes(200, 'w'));
+      holder.tree.set_tag(spread(next++), 1);
+    }
+    return next - first;
+  };
+  EXPECT_LT(writes_before_a_spill(false), 100U);
+  const std::uint64_t writes = writes_before_a_spill(true);
+  EXPECT_GT(writes, 2000U);
+  EXPECT_LT(writes, 20'000U);
+}
+
 TEST(Records, DiskAndMemoryStayBoundedAcrossRestartsAndBesideATreeThatRests) {
   Holder holder;
   holder.fill(2000);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/probe.h"
+
 namespace steward::records {
 namespace {
 
@@ -15,12 +17,36 @@ constexpr unsigned kSpillDepth = 7;
 // A node that was not in the cache will hardly change again soon. It brings the spill forward, so
 // that it is written while the processor still has it cached.
 constexpr std::size_t kUncachedWeight = 8;
+// A large collection changes the same upper nodes with every write, and each spill would hash and
+// write them again. If one in so many changes is of that kind, they wait for the checkpoint
+// instead, unless they take this much memory.
+constexpr std::size_t kChangesForEachRewrite = 4;
+constexpr std::size_t kMostUnwrittenMemory = 8 << 20;
 
 bool belongs_in_a_leaf(const Node& leaf) {
   return weight(leaf) <= kMaxLeafWeight || LeafCursor(leaf).at_last();
 }
 
 }  // namespace
+
+void Tree::Unwritten::add(std::size_t bytes) {
+  weight += bytes;
+  memory += bytes;
+}
+
+// One command often changes a record twice, as when it sets the value and then the tag.
+void Tree::Unwritten::count_change(std::uint64_t position, bool is_rewrite) {
+  if (std::exchange(last_position, position) == position) return;
+  ++changes;
+  if (is_rewrite) ++rewrites;
+}
+
+bool Tree::Unwritten::is_due() const {
+  if (weight < kSpillBytes) return false;
+  if (rewrites == 0 || rewrites * kChangesForEachRewrite < changes) return true;
+  probe<"records that change often stay unwritten">();
+  return memory >= kMostUnwrittenMemory;
+}
 
 Tree::Tree(std::shared_ptr<Forest> forest, Root root)
     : forest_(std::move(forest)), number_(forest_->trees_made_++), root_(std::move(root)) {
@@ -109,7 +135,8 @@ Node& Tree::open(Link& link, Range range) {
   if (link.empty()) link = link_to({});
   const std::size_t opened = link.unwritten ? 0 : link.size;
   Node& node = forest_->unwrite(link, range);
-  unwritten_ += link.hot ? opened : kUncachedWeight * opened;
+  unwritten_.weight += link.hot ? opened : kUncachedWeight * opened;
+  if (opened > 0) unwritten_.memory += node.memory();
   link.digested = false;
   link.hot = link.hot || forest_->cache_.admits();
   return node;
@@ -117,19 +144,23 @@ Node& Tree::open(Link& link, Range range) {
 
 void Tree::change(const Change& what) {
   const std::uint64_t before = stored_bytes();
+  const std::size_t memory = unwritten_.memory;
   change(root_.link, {}, what);
   if (stored_bytes() < before) forest_->erased_ += before - stored_bytes();
-  if (stored_bytes() > before) unwritten_ += stored_bytes() - before;
+  if (stored_bytes() > before) unwritten_.add(stored_bytes() - before);
+  forest_->changed_ += unwritten_.memory - memory;
   spill();
 }
 
 // True if the range above may have become a leaf by it.
 bool Tree::change(Link& link, Range range, const Change& what) {
+  const bool was_unwritten = link.unwritten != nullptr;
   Node& node = open(link, range);
   if (node.is_branch()) {
     const unsigned i = range.child_of(what.key.position);
     return change(node.links[i], range.child(i), what) && join(link, range);
   }
+  unwritten_.count_change(what.key.position, was_unwritten);
   const std::size_t before = weight(node);
   change_leaf(node, range, what);
   const std::size_t after = weight(node);
@@ -162,7 +193,7 @@ void Tree::change_leaf(Node& leaf, Range range, const Change& what) {
   const std::size_t length = full.size() * kChunkBytes + rest.size();
   ++root_.records;
   root_.bytes += what.key.name.size() + length;
-  if (length > kMaxInlineBytes) unwritten_ += rest.size();
+  if (length > kMaxInlineBytes) unwritten_.add(rest.size());
   record.insert(leaf, what.key, tag, std::move(full), rest);
 }
 
@@ -197,7 +228,7 @@ bool Tree::join(Link& link, Range range) {
 
 Link& Tree::graft(Range range, std::size_t bytes) {
   spill();
-  unwritten_ += bytes;
+  unwritten_.add(bytes);
   Link* link = &root_.link;
   for (unsigned depth = 0; depth < range.depth; ++depth) {
     const Range above = range.above(depth);
@@ -211,15 +242,15 @@ Link& Tree::graft(Range range, std::size_t bytes) {
 const Root& Tree::write() {
   forest_->write(root_.link);
   forest_->flush();
-  unwritten_ = 0;
+  unwritten_ = {};
   return root_;
 }
 
 void Tree::spill() {
-  if (unwritten_ < kSpillBytes) return;
+  if (!unwritten_.is_due()) return;
   spill(root_.link, 0);
   forest_->flush();
-  unwritten_ = 0;
+  unwritten_ = {};
 }
 
 void Tree::spill(Link& link, unsigned depth) {

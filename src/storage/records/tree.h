@@ -54,6 +54,19 @@ class Tree {
     std::uint64_t tag = 0;
   };
 
+  // This describes the changes since the last spill. Its sizes are estimates.
+  struct Unwritten {
+    std::size_t weight = 0;  // This is the bytes to be written, of which uncached ones count more.
+    std::size_t memory = 0;
+    std::size_t changes = 0;
+    std::size_t rewrites = 0;  // So many of the changes found their leaf unwritten.
+    std::uint64_t last_position = 0;
+
+    void add(std::size_t bytes);
+    void count_change(std::uint64_t position, bool is_rewrite);
+    bool is_due() const;
+  };
+
   std::shared_ptr<const Node> leaf_of(RecordKey key, Range& range) const;
   bool scan(const Link& link, Range range, std::uint64_t from, const Visit& visit) const;
   void change(const Change& change);
@@ -67,7 +80,7 @@ class Tree {
   std::shared_ptr<Forest> forest_;
   std::uint64_t number_;
   Root root_;
-  std::size_t unwritten_ = 0;  // bytes, about, since the last spill
+  Unwritten unwritten_;
 };
 
 }  // namespace steward::records
