@@ -27,7 +27,10 @@ Duration time_for_offers(std::uint64_t bytes, Duration round_trip) {
   constexpr std::uint64_t kMostBytes = 4 << 20;
   // A forwarder repeats its oldest messages at two timeouts, and then the others.
   constexpr std::int64_t kRoundsOfRepeats = 3;
-  const std::uint64_t windows = std::min(bytes, kMostBytes) / kFirstWindowBytes;
+  // The window also counts what has arrived since its last mark.
+  constexpr std::uint64_t kBytesBetweenMarks = 16 << 10;
+  const std::uint64_t windows =
+      std::min(bytes + kBytesBetweenMarks, kMostBytes) / kFirstWindowBytes;
   if (windows == 0) return Duration(0);
   const auto doublings = static_cast<std::int64_t>(std::bit_width(windows));
   return (doublings + kRoundsOfRepeats) * std::min<Duration>(round_trip, 1s);
