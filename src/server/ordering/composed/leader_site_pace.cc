@@ -48,14 +48,15 @@ Duration time_for_batches(const OrderingConfig& ordering, const Transit& transit
   return std::min(for_all, wire::BulkTimes::within(bytes) + Duration(bytes * 8'000'000 / rate));
 }
 
+}  // namespace
+
 // A server does not judge its own site or a convicted one, so it might need several rotations to
-// find every site slow. F+1 slow sites in a row include a correct one, so the budget is too small.
+// find every site slow. F+1 replaced sites include a correct one unless a faulty one has led twice,
+// so the budget is probably too small.
 Debt::Terms leader_site_terms(const ClusterConfig& config) {
   return {wide_view_change(config), config.timeouts.wide_view_change_cap,
           config.quorums().one_correct()};
 }
-
-}  // namespace
 
 LeaderSitePace::LeaderSitePace(const EpochConfig& epoch, const site::LogicalMachine& machine,
                                const step::OrderState& order, SharedParts& shared,

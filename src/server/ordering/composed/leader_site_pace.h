@@ -17,6 +17,8 @@
 
 namespace steward::ordering {
 
+Debt::Terms leader_site_terms(const ClusterConfig& config);
+
 class LeaderSitePace {
  public:
   struct Position {

@@ -123,6 +123,15 @@ TEST_F(LeaderSitePaceTest, DoesNothingInVersion7) {
   EXPECT_TRUE(box_.output().sends.empty());
 }
 
+TEST(LeaderSiteBudget, DoublesOnceACorrectSiteHasBeenFoundSlow) {
+  Debt debt(leader_site_terms(four_pbft_sites()));
+  const Duration first = debt.budget();
+  debt.on_replaced(true);
+  EXPECT_EQ(debt.budget(), first);
+  debt.on_replaced(true);
+  EXPECT_EQ(debt.budget(), 2 * first);
+}
+
 class LeaderSitePaceAtRate : public LeaderSitePaceTest,
                              public ::testing::WithParamInterface<std::uint64_t> {
  protected:
