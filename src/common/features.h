@@ -94,6 +94,7 @@ enum class Feature : std::uint8_t {
   kAttestedCopies,
   kMovableLead,
   kQuorumReads,
+  kPostponedBatches,
   kCount,
 };
 
@@ -248,6 +249,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "from an unfit site, or at an operator's request."},
     {Feature::kQuorumReads, 9,
      "A cluster of one site answers linearizable reads without ordering."},
+    {Feature::kPostponedBatches, 9,
+     "The leader site spaces its proposals, and votes that decide nothing wait for another batch."},
 }};
 
 // New clusters begin with these rules.

@@ -313,6 +313,37 @@ class Steward(RollingUpgrade, unittest.TestCase):
     wide = "steward"
 
 
+class Compression(unittest.TestCase):
+    def test_an_old_server_gets_plain_frames_from_servers_that_compress(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory(prefix="steward-test-"))
+        cluster = ReleaseCluster(OLD.steward, directory, "paxos", "single", 3, shaped=False)
+        self.addCleanup(cluster.stop)
+        cluster.write_file()
+        cluster.make_keys()
+        cluster.start_servers()
+        cluster.wait_connected()
+        cluster.start_gateways()
+        # The old server of site 2 and the old gateways have read the file already.
+        cluster.file.write_text("compression = true\n" + cluster.file.read_text())
+        cluster.steward = NEW.steward
+        for site in 1, 0:
+            self.assertEqual(cluster.stop_server(site, 0), 0)
+            cluster.start_server(site, 0)
+        cluster.wait_connected()
+
+        value = b"the same words again " * 1000
+        for site, port in enumerate(cluster.gateway_ports):
+            with connect(port) as redis:
+                self.assertEqual(redis.command("APPEND", "text", value), (site + 1) * len(value))
+        cluster.wait_equal()
+        reports = cluster.reports()
+        saved = sum(reports[site, 0]["counters"].get("net.compression_saved_bytes", 0)
+                    for site in (0, 1))
+        self.assertGreater(saved, len(value))
+        self.assertEqual([name for name, count in reports[2, 0]["counters"].items()
+                          if count and REFUSAL.search(name)], [])
+
+
 class GoingBack(unittest.TestCase):
     def test_the_release_opens_the_data_of_killed_servers(self):
         directory = self.enterContext(tempfile.TemporaryDirectory(prefix="steward-test-"))

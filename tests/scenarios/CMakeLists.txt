@@ -18,7 +18,7 @@ steward_test(scenarios
     shared_pull_test.cc late_return_test.cc
     upgraded_change_test.cc
     pace_calm_test.cc pace_leader_test.cc pace_link_test.cc
-    neglect_test.cc pace_window_test.cc
+    neglect_test.cc pace_window_test.cc postponed_batches_test.cc
     lost_chain_test.cc link_version_test.cc
     catch_up_test.cc interrupted_recovery_test.cc quarantine_test.cc sites_of_ten_test.cc
     safe_stops_test.cc repeats_test.cc

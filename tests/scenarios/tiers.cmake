@@ -100,6 +100,7 @@ set(ci_scenarios
   PaceOfLinks.ReplacesASlowForwarder
   PaceOfLinks.ReplacesASlowForwarderBetweenPaxosSites
   PaceOfLinks.ReplacesASlowPeer
+  PostponedBatches.KeepTheWindowOpenOnLongLinks
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.AMinorityOfSitesWritesNothingAndIsReadFrom
   Quarantine/CopiesOfDifferentMoments.*
@@ -310,6 +311,7 @@ set(soak_scenarios
   PaceOfLeaders.ThatKeepAProposalInFlightEndsTheirRole
   PaceOfLinks.ReplacesASecondSlowPeerWhileASenderIsDown
   PaceSweep/*
+  PostponedBatches.KeepTheWindowOpenUnderTheStewardProtocol
   Partitions.ALeaderSiteThatComesAndGoes
   Partitions.LinksThatCarryNextToNothingHoldLittleAndRecover
   QuarantineEnd.AServerThatTooFewPeersRememberVotesInTheNextEpoch

@@ -278,6 +278,9 @@ class Core {
   // The highest sequence at which this peer's vote in any view can have helped to commit a batch,
   // or the committed one if that is higher. A quorum has reached every committed sequence here.
   virtual Sequence highest_prepared() const = 0;
+  // The highest sequence for which this peer has made or accepted a proposal, or the committed one
+  // if that is higher.
+  virtual Sequence highest_proposed() const = 0;
   // Of the batches that were committed since the last sequence at which a checkpoint was due.
   virtual std::size_t bytes_since_checkpoint() const = 0;
   // Of the proposals that this peer has made or accepted above the committed sequence.

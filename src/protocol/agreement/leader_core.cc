@@ -196,6 +196,14 @@ std::size_t LeaderCore::bytes_since_checkpoint() const {
   return bytes;
 }
 
+Sequence LeaderCore::highest_proposed() const {
+  const auto& slots = log_.slots();
+  for (auto slot = slots.rbegin(); slot != slots.rend() && slot->first > log_.committed(); ++slot) {
+    if (slot->second.proposal) return slot->first;
+  }
+  return log_.committed();
+}
+
 std::size_t LeaderCore::bytes_in_flight() const {
   const auto& slots = log_.slots();
   std::size_t bytes = 0;

@@ -49,6 +49,7 @@ class LeaderCore final : public Core {
   std::size_t bytes_since_checkpoint() const override;
   std::size_t bytes_in_flight() const override;
   Sequence highest_prepared() const override;
+  Sequence highest_proposed() const override;
   wire::BatchPtr committed_batch(Sequence n) const override { return log_.committed_batch(n); }
   wire::StableCheckpoint newest_checkpoint() const override { return log_.newest_checkpoint(); }
   const metrics::Counters& rejections() const override { return rejections_; }

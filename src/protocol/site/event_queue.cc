@@ -231,7 +231,34 @@ bool EventQueue::has_work() const {
   return !timeouts_.empty() || std::ranges::any_of(renewals_, is_watched) ||
          std::any_of(clients_.begin(), clients_.end(), waits) ||
          std::any_of(links_.begin(), links_.end(),
-                     [this](const auto& entry) { return may_draw(entry.second); });
+                     [this](const auto& entry) { return has_urgent_data(entry.second); });
+}
+
+bool EventQueue::has_urgent_event() const {
+  const auto is_urgent = [this](const auto& entry) {
+    const LinkQueue& link = entry.second;
+    return has_urgent_data(link) || (link.ack_only && !is_spare_(*link.ack_only));
+  };
+  return !timeouts_.empty() || !renewals_.empty() || std::ranges::any_of(links_, is_urgent);
+}
+
+// Demanded updates stand first in their queue.
+bool EventQueue::has_demanded_update() const {
+  return std::ranges::any_of(clients_, [](const auto& entry) {
+    return !entry.second.waiting.empty() && entry.second.waiting.front().demanded_by;
+  });
+}
+
+bool EventQueue::has_site_data() const {
+  return std::ranges::any_of(links_, [this](const auto& entry) {
+    return entry.second.ack_only || may_draw(entry.second);
+  });
+}
+
+std::size_t EventQueue::waiting_updates() const {
+  std::size_t count = 0;
+  for (const auto& [key, client] : clients_) count += client.waiting.size();
+  return count;
 }
 
 std::vector<EventQueue::Waiting> EventQueue::waiting(std::size_t max_updates) const {
@@ -252,12 +279,20 @@ std::vector<EventQueue::Waiting> EventQueue::waiting(std::size_t max_updates) co
   }
   for (const auto& [site, link] : links_) {
     if (has_next(link)) {
-      const QueuedData& next = link.waiting.begin()->second;
-      Waiting& one = add(link.stamp, next.since);
-      one.data = next.data;
+      const QueuedData* urgent = first_urgent(link);
+      const QueuedData& timed = urgent != nullptr ? *urgent : link.waiting.begin()->second;
+      Waiting& one = add(link.stamp, timed.since);
+      one.data = timed.data;
       one.held_back = !may_draw(link);
+      one.is_spare = urgent == nullptr;
+      for (auto entry = link.waiting.begin(); &entry->second != &timed; ++entry) {
+        one.spare_before.push_back(entry->second.data);
+      }
     }
-    if (link.ack_only) add(link.ack_stamp, link.ack_since).data = link.ack_only;
+    if (!link.ack_only) continue;
+    Waiting& one = add(link.ack_stamp, link.ack_since);
+    one.data = link.ack_only;
+    one.is_spare = is_spare_(*link.ack_only);
   }
   for (const auto& [key, waiting] : timeouts_) {
     add(waiting.stamp, waiting.since).timeout = waiting.timeout.SerializeAsString();
@@ -306,6 +341,17 @@ bool EventQueue::may_draw(const LinkQueue& link) const {
          is_ready(link);
 }
 
+// The sender's window is half of `link_entries`, and spare messages may take a quarter of that.
+const EventQueue::QueuedData* EventQueue::first_urgent(const LinkQueue& link) const {
+  std::uint64_t next = link.next;
+  for (const auto& [first, one] : link.waiting) {
+    if (first > next) break;
+    next = std::max(next, link_range(*one.data).second + 1);
+    if (next - link.next > limits_.link_entries / 8 || !is_spare_(*one.data)) return &one;
+  }
+  return nullptr;
+}
+
 void EventQueue::let_through(const std::function<bool(const wire::SiteData&)>& may) {
   for (auto& [site, link] : links_) {
     if (!has_next(link) || may_draw(link)) continue;
@@ -330,8 +376,7 @@ void EventQueue::let_through_to(const std::function<bool(const wire::SiteData&)>
 }
 
 std::size_t EventQueue::size() const {
-  std::size_t count = timeouts_.size() + renewals_.size();
-  for (const auto& [key, client] : clients_) count += client.waiting.size();
+  std::size_t count = timeouts_.size() + renewals_.size() + waiting_updates();
   for (const auto& [site, link] : links_) count += link.waiting.size() + (link.ack_only ? 1 : 0);
   return count;
 }
@@ -347,6 +392,14 @@ std::vector<Bytes> EventQueue::take(UpdateWindow* window) {
     any = draw_clients(drawer) || any;
   }
   std::erase_if(clients_, [](const auto& entry) { return entry.second.waiting.empty(); });
+  return std::move(drawer.items);
+}
+
+std::vector<Bytes> EventQueue::take_without_updates() {
+  Drawer drawer(limits_);
+  draw_timeouts(drawer);
+  draw_renewals(drawer);
+  for (bool any = true; any;) any = draw_links(drawer);
   return std::move(drawer.items);
 }
 

@@ -53,15 +53,23 @@ class EventQueue {
   bool add_renewal(const RenewalSlot& slot, Bytes event, bool watched);
 
   bool empty() const;
-  // Waits here what its site has to order? Not what is held back; nor an acknowledgement alone: it
-  // comes again if somebody misses it. But it may not be passed over while other events are ordered
-  // (waiting()).
+  // Returns whether something waits that the site has to order. That excludes what is held back or
+  // spare, and an acknowledgement alone, which comes again if somebody misses it. The leader still
+  // may not pass over the last two while it orders other events (waiting()).
   bool has_work() const;
+  // Returns whether anything but updates and spare data could be drawn.
+  bool has_urgent_event() const;
+  bool has_demanded_update() const;
+  bool has_site_data() const;  // that could be drawn
+  std::size_t waiting_updates() const;
   // Is there an update, waiting or drawn, of which this is true?
   bool has_update(const std::function<bool(const UpdateKey&)>& what) const;
   bool knows(const UpdateKey& key) const { return known_updates_.contains(key); }
   bool has_acknowledgement(SiteId from) const {
     return links_.contains(from) && links_.at(from).ack_only != nullptr;
+  }
+  bool has_spare_acknowledgement(SiteId from) const {
+    return has_acknowledgement(from) && is_spare_(*links_.at(from).ack_only);
   }
   std::size_t size() const;
   std::size_t bytes() const { return bytes_; }
@@ -70,6 +78,7 @@ class EventQueue {
   // What is drawn is remembered until it is executed, so that it is not drawn twice. Of updates
   // only those that have room in `window`, where there is one.
   std::vector<Bytes> take(UpdateWindow* window = nullptr);
+  std::vector<Bytes> take_without_updates();
   // The same of nothing but the time-outs of this timer.
   std::vector<Bytes> take_timeouts(std::uint64_t timer);
 
@@ -82,6 +91,12 @@ class EventQueue {
   void let_through(const std::function<bool(const wire::SiteData&)>& may);
   // So is all of it up to the first that is `awaited`, if that waits here, too.
   void let_through_to(const std::function<bool(const wire::SiteData&)>& awaited);
+
+  // Data of which this function says yes is spare. It is drawn as usual, but is not urgent unless
+  // much of it waits on one link.
+  void spare_if(std::function<bool(const wire::SiteData&)> is_spare) {
+    is_spare_ = std::move(is_spare);
+  }
 
   // Each event that begins to wait is marked with the result of this function, which never falls.
   void mark_arrivals_with(std::function<Duration()> clock) { clock_ = std::move(clock); }
@@ -116,7 +131,11 @@ class EventQueue {
     Bytes renewal = {};
     Bytes timeout = {};  // This is an encoded LmTimeout.
     Bytes client = {};   // It is empty for all other queues.
-    Duration since{0};   // The oldest event has this mark.
+    // The oldest event that is not spare has this mark, or the oldest of all if they are spare.
+    Duration since{0};
+    bool is_spare = false;
+    // `data` is the first that is not spare, if there is such. The leader needs these before it.
+    std::vector<std::shared_ptr<const wire::SiteData>> spare_before = {};
   };
   // With at most so many updates of each client.
   std::vector<Waiting> waiting(std::size_t max_updates) const;
@@ -189,6 +208,11 @@ class EventQueue {
   static bool has_next(const LinkQueue& link);
   bool is_ready(const LinkQueue& link) const;
   bool may_draw(const LinkQueue& link) const;  // what comes next
+  // Returns null if all data before the first gap is spare.
+  const QueuedData* first_urgent(const LinkQueue& link) const;
+  bool has_urgent_data(const LinkQueue& link) const {
+    return may_draw(link) && first_urgent(link) != nullptr;
+  }
   void stamp_acknowledgement(LinkQueue& link);
   // False when it is old.
   bool keep_acknowledgement(LinkQueue& link, const wire::SiteData& data);
@@ -197,6 +221,7 @@ class EventQueue {
   const Limits limits_;
   const SiteId self_;
   std::function<bool(const wire::SiteData&)> ready_;
+  std::function<bool(const wire::SiteData&)> is_spare_ = [](const auto&) { return false; };
   std::function<Duration()> clock_ = [] { return Duration(0); };
   std::map<Bytes, ClientQueue> clients_;
   std::map<SiteId, LinkQueue> links_;

@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "crypto/merkle.h"
 #include "protocol/site/blink/acknowledgement.h"
+#include "protocol/site/wide_ballot.h"
 
 namespace steward::site {
 namespace {
@@ -17,6 +18,13 @@ constexpr PageKey kWidePages = 1;
 constexpr PageKey kWidePagesEnd = 1 << 16;
 constexpr PageKey kKeyRenewalPages = 1 << 17;
 constexpr PageKey kLinkPages = 1 << 19;
+
+// No window of a link is full with so few bytes (blink/forwarder.cc).
+constexpr std::size_t kBytesOfCalmLink = 32 << 10;
+
+bool is_calm(const blink::Link& link) {
+  return link.queued_bytes() < kBytesOfCalmLink && link.failures() == 0 && !link.silent();
+}
 
 bool is_signed_by_quorum(const wire::LmTimeout& timeout, const SiteConfig& site) {
   return signers_of(timeout).size() >= site.quorums().quorum();
@@ -62,12 +70,14 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
   renewal_.set_rules(refresh_rules());
   const Rules first_rules = application_.rules();
   links_.set_rules(first_rules);
+  bool is_spare = true;
   for (const Bytes& item : batch.items) {
     wire::LmEvent event;
     if (!event.ParseFromString(item)) {
       rejections_.increment(counters::kBadEvent);
       continue;
     }
+    is_spare = is_spare && event.has_site_data() && decides_nothing(event.site_data());
     const std::size_t taken = out.updates.size() + out.taken.size();
     if (event.has_client_update()) wide_.on_client_update(event.client_update(), out);
     if (event.has_site_data()) on_site_data(event.site_data(), out);
@@ -77,6 +87,8 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
     if (event.has_refresh()) on_renewal_message(event.refresh(), out);
     if (event.has_refresh_order()) on_renewal_command(event.refresh_order(), out);
   }
+  // The leader has postponed these votes, so their acknowledgement must not wait a second time.
+  if (is_spare && !out.taken.empty()) links_.send_acknowledgement();
   // The order of these stages is replicated state, since it numbers the messages and the timers.
   const auto& target = wanted_.target();
   if (target && wide_.has_reached(target->certificate.sequence())) wanted_.forget(out);
@@ -96,6 +108,23 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
 }
 
 // --- data of other sites
+
+bool LogicalMachine::decides_nothing(const wire::SiteData& data) const {
+  const auto link = links().find(data.site());
+  const bool may_postpone = application_.rules().has(Feature::kPostponedBatches) &&
+                            updates_per_proposal(config_.ordering) > 1;
+  if (!may_postpone || link == links().end()) return false;
+  // The questions and answers of a site that may have lost its state travel in acknowledgements.
+  const bool is_in_doubt = wide_.is_held() || memory_.learns() || !links_.listens_to(data.site());
+  if (is_in_doubt || blink::acknowledgement_for(self_, data).link.memory().asks() != 0)
+    return false;
+  return std::ranges::all_of(data.leaves(), [&](const wire::Leaf& leaf) {
+    if (leaf.type() == wire::LEAF_ACK) return is_calm(link->second);
+    wire::AgreementMessage body;
+    return leaf.type() == wire::LEAF_MESSAGE && leaf.attachment().empty() &&
+           body.ParseFromString(leaf.body()) && is_late_vote(body, wide());
+  });
+}
 
 void LogicalMachine::on_site_data(const wire::SiteData& data, LmOutputs& out) {
   if (!links().contains(data.site())) return rejections_.increment(counters::kUnknownSite);

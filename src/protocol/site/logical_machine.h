@@ -83,6 +83,9 @@ class LogicalMachine {
   // Returns whether the batch installs the wanted state. Only a server that holds that state may
   // execute such a batch.
   bool installs(const wire::Batch& batch) const;
+  // Returns whether the data holds only votes for committed batches, and acknowledgements for which
+  // no message waits (docs/protocols/sites.md#when-a-batch-begins).
+  bool decides_nothing(const wire::SiteData& data) const;
 
   // Returns the signing batches of all unacknowledged messages and of the latest acknowledgement.
   std::map<BatchNumber, LmOutputs::Signing> unacknowledged_batches() const;

@@ -57,8 +57,8 @@ class SiteLinks {
   void on_link_timeout(const wire::LmTimeout& timeout, LmOutputs& out);
   void on_ack_timer() { is_ack_due_ = true; }
 
-  // The site restart handshake uses these three. The first adopts the numbers of the far end, and
-  // returns true if they were higher. The others take effect at the end of the batch.
+  // The first of these adopts the numbers of the far end in a restart handshake, and returns true
+  // if they were higher. The others take effect at the end of the batch.
   bool catch_up(SiteId site, const wire::LinkAck& ack);
   void renumber(SiteId site) { to_renumber_.insert(site); }
   void send_acknowledgement() { has_ack_changed_ = is_ack_due_ = true; }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "common/ids.h"
+#include "protocol/agreement/core.h"
 #include "wire/agreement.pb.h"
 
 namespace steward::site {
@@ -23,6 +24,16 @@ inline std::optional<WideBallot> ballot_in(const wire::AgreementMessage& body) {
   if (body.has_accept()) return ballot_of(body.accept());
   if (body.has_checkpoint()) return WideBallot{0, body.checkpoint().sequence()};
   return std::nullopt;
+}
+
+// Returns whether this is a site's vote for a batch that is committed here. The batches that a new
+// view binds are excluded, because other sites may still need this one's answer to those votes.
+inline bool is_late_vote(const wire::AgreementMessage& body, const agreement::Progress& here) {
+  if (here.changing || !(body.has_accept() || body.has_prepare() || body.has_commit()))
+    return false;
+  const WideBallot ballot = ballot_in(body).value_or(WideBallot{});
+  return ballot.view == here.view && ballot.sequence > here.bound &&
+         ballot.sequence <= here.committed;
 }
 
 }  // namespace steward::site

@@ -17,6 +17,7 @@ SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& s
       gate(epoch, stored, restored, start_wait, box),
       window(make_update_window(epoch.cluster)),
       flow(epoch.cluster, window),
+      spacing(epoch.cluster, box),
       empty_batches(empty_batch_options, box),
       term(epoch.cluster, box),
       last_leaders(epoch, stored.leaders, box),
@@ -50,6 +51,8 @@ void SharedParts::on_timer(step::TimerName timer) {
       return lead.on_round();
     case Own::kLeaving:
       return lead.on_handover_timer();
+    case Own::kSpacing:
+      return spacing.on_timer();
   }
 }
 

@@ -18,6 +18,7 @@
 #include "server/ordering/pace/impatience.h"
 #include "server/ordering/pace/site_echoes.h"
 #include "server/ordering/pace/slow_holders.h"
+#include "server/ordering/proposal_spacing.h"
 #include "server/ordering/recovery/start_wait.h"
 #include "server/ordering/recovery/voting_gate.h"
 #include "server/ordering/site_signer.h"
@@ -67,6 +68,7 @@ struct SharedParts {
   VotingGate gate;
   site::UpdateWindow window;
   FlowControl flow;
+  ProposalSpacing spacing;
   EmptyBatches empty_batches;
   LeaderTerm term;
   LastLeaders last_leaders;

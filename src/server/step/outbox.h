@@ -64,6 +64,8 @@ enum class TimerClass : std::uint64_t {
   kBrake,
   kLeaving,
   kQuarantine,
+  kSpacing,
+  kSpareEvents,
 };
 constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {
   return static_cast<std::uint64_t>(timer_class) << 56 | number;

@@ -55,7 +55,8 @@ enum class SharedTimer {
   kTerm,
   kSynced,
   kSiteEcho,
-  kLeaving
+  kLeaving,
+  kSpacing
 };
 
 // ordering::ComposedOrdering handles these itself.
@@ -76,7 +77,8 @@ enum class ComposedTimer {
   kLinkPace,
   kLinkArrivals,
   kLeaderSitePace,
-  kBrake
+  kBrake,
+  kSpareEvents
 };
 
 // ordering::IntegratedOrdering handles these itself.
@@ -163,6 +165,8 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kBrake: return among<Own>(ComposedTimer::kBrake);
     case kLeaving: return among<Own>(SharedTimer::kLeaving);
     case kQuarantine: return among<Own>(ServerTimer::kQuarantine, NodeTimer::kQuarantine);
+    case kSpacing: return among<Own>(SharedTimer::kSpacing);
+    case kSpareEvents: return among<Own>(ComposedTimer::kSpareEvents);
   }
   // clang-format on
   return std::nullopt;

@@ -75,8 +75,9 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
                 state, box),
       router_(epoch, machine_, state.order, queue_, transit_, box),
       early_votes_(epoch.cluster.timeouts.view_change, epoch.cluster.quorums(), machine_, queue_),
+      spare_(epoch.cluster, machine_, queue_, box),
       brake_(window_, box, fastest_link_bytes_per_s(epoch.cluster, epoch.self.site)),
-      proposer_(epoch, queue_, window_, flow_, box),
+      proposer_(epoch, queue_, window_, flow_, shared_.spacing, spare_, box),
       monitor_(epoch, queue_, transit_, box),
       local_proposals_(false, epoch.site().servers.size(), evidence_, box),
       wide_proposals_(true, epoch.cluster.sites.size(), evidence_, box),
@@ -239,7 +240,7 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
   if (starts_again(timer, sender_, votes_)) {
     return box_.set_timer(timer.id(), epoch_.cluster.timeouts.link);
   }
-  if (transit_.draws_out(timer.id(), extension)) return;
+  if (transit_.draws_out(timer.id(), extension + spare_.extension_of(timer))) return;
   const agreement::Progress now = agreement_.progress();
   const auto [type, number] = timer;
   const auto own = step::timer_of<Own>(type);
@@ -269,6 +270,8 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
       return follow_gate(gate_.on_timer());
     case Own::kBrake:
       return brake_.on_timer();
+    case Own::kSpareEvents:
+      return spare_.on_timer();
     case Own::kLeaderPace:
       return leader_pace_.on_timer();
     case Own::kLinkPace:
@@ -500,6 +503,9 @@ void ComposedOrdering::ask_for_checkpoints() {
 }
 
 void ComposedOrdering::propose() {
+  const agreement::Progress wide = machine_.wide();
+  shared_.spacing.follow({state_.order.rules(), wide.leader == epoch_.self.site && !wide.changing,
+                          machine_.wide_agreement().core().highest_proposed(), wide.committed});
   while (agreement_.can_propose()) {
     const wire::BatchPtr batch = proposer_.next_batch(
         {agreement_.progress().committed, machine_.leader_site() == epoch_.self.site,

@@ -2,8 +2,8 @@
 // makes it one logical machine, and another protocol runs between the machines.
 //
 // This class owns the parts and passes each input to them. A part is given only parts that are
-// declared above it, so control flows one way. The one call upwards changes nothing: the queue asks
-// EarlyVotes whether site data is ready. Not thread-safe.
+// declared above it, so control flows one way. The two calls upwards change nothing: the queue asks
+// EarlyVotes whether site data is ready, and SpareEvents whether it is spare. Not thread-safe.
 #pragma once
 
 #include "server/ordering/composed/brake.h"
@@ -128,6 +128,7 @@ class ComposedOrdering final : public Ordering {
   // What waits to be ordered, and the leader that has to order it.
   UpdateRouter router_;
   EarlyVotes early_votes_;
+  SpareEvents spare_;
   Brake brake_;
   Proposer proposer_;
   LeaderMonitor monitor_;

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "server/ordering/composed/spare_events.h"
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
 #include "wire/limits.h"
@@ -12,6 +13,7 @@ namespace steward::ordering {
 
 void show_events(const site::EventQueue::Waiting& waiting, const std::vector<ServerId>& to,
                  bool overdue, step::Outbox& box) {
+  for (const auto& data : waiting.spare_before) box.send(to, wire::KIND_SITE_DATA, *data);
   if (waiting.data) box.send(to, wire::KIND_SITE_DATA, *waiting.data);
   send_updates(to, waiting.updates, box, overdue);
   if (wire::LmEvent event; !waiting.renewal.empty() && event.ParseFromString(waiting.renewal)) {
@@ -71,7 +73,9 @@ bool LeaderMonitor::should_share(const site::EventQueue::Waiting& waiting, const
   const std::size_t bytes = waiting.data ? waiting.data->ByteSizeLong() : waiting.first_bytes;
   const Duration travel =
       bytes < wire::kBulkBytes ? Duration(0) : wire::BulkTimes::within(transit_.expected_bytes());
-  const Duration waited = watched.age - travel;
+  const Duration postponed =
+      waiting.is_spare ? spare_event_wait(epoch_.cluster.timeouts) : Duration(0);
+  const Duration waited = watched.age - travel - postponed;
   const Duration share_after = epoch_.cluster.timeouts.view_change / 2;
   if (watched.shared) return waited - *watched.shared >= share_after + extra_delay;
   const bool stands_still = committed == watched.committed && waited > Duration(0);

@@ -24,6 +24,8 @@ constexpr Duration kShowAfter = 7 * kBeat;
 constexpr Duration kShowUnderSaturationAfter = 64 * kBeat;
 // A leader can keep a batch from a follower whose share is needed. Others then lack the signature.
 constexpr std::int64_t kBeatsForShares = 8;
+// So much of the pause between two proposals fits into the allowance.
+constexpr Duration kUnexcusedPause = 6 * kBeat;
 constexpr Duration kLookEvery = 3 * kBeat;
 // This real time is enough while nothing can change quickly.
 constexpr Duration kLookRarelyEvery = 100ms;
@@ -224,7 +226,9 @@ void LeaderPace::look(const Position& now) {
     const Duration travel = beats_.from_real(wire::BulkTimes::within(is_large ? expected : 0));
     Account& account =
         now.site_leads && shared_.window.may_rest(queue.client) ? throttled_ : usual_;
-    needs_echo |= expect_by(account, *since, kAllowance + 2 * travel);
+    // A leader that first learns of a spare event when it is shown then postpones it as usual.
+    const Duration second_wait = queue.is_spare ? postponement(queue) : Duration(0);
+    needs_echo |= expect_by(account, *since, kAllowance + 2 * travel + second_wait);
     if (!is_large) {
       plan_showing(watched, *since, account.debt);
     } else if (beats_.now() - *since >= kShowAfter + travel) {
@@ -250,7 +254,8 @@ std::optional<Duration> LeaderPace::watch(const WaitingQueue& queue, Watched& wa
                                           const Position& now) {
   Head& head = watched.head;
   if (head.stamp != queue.stamp || queue.held_back) {
-    head = {.stamp = queue.stamp, .began = beats_.now(), .committed = now.local.committed};
+    const Duration began = beats_.now() + postponement(queue);
+    head = {.stamp = queue.stamp, .began = began, .committed = now.local.committed};
   } else if (!queue.dropped) {
     head.real_wait += unwatched_;
   }
@@ -273,8 +278,17 @@ std::optional<Duration> LeaderPace::watch(const WaitingQueue& queue, Watched& wa
     head.shown.reset();
     return std::nullopt;
   }
-  const Duration since = std::max({queue.since, watched.released, judged_since_});
+  if (queue.is_spare) watched.spare_at = beats_.now();
+  const Duration arrived = queue.is_spare ? queue.since : std::max(queue.since, watched.spare_at);
+  const Duration since = std::max({arrived, watched.released, judged_since_}) + postponement(queue);
   return is_overtaken(head) ? since : std::max(since, saturated_at_);
+}
+
+// Returns how much later the wait of this queue begins, because a correct leader may postpone it.
+Duration LeaderPace::postponement(const WaitingQueue& queue) const {
+  if (queue.is_spare) return beats_.from_real(spare_event_wait(epoch_.cluster.timeouts));
+  if (queue.client.empty()) return Duration(0);
+  return std::max(beats_.from_real(shared_.spacing.pause()) - kUnexcusedPause, Duration(0));
 }
 
 // A leader may have formed a window of batches before it was shown the head.

@@ -62,6 +62,7 @@ class LeaderPace {
     Head head;
     bool was_held = false;
     Duration released{0};
+    Duration spare_at{0};  // A correct leader could still postpone the queue then.
     Duration shown_all{0};
   };
   struct Account {
@@ -80,6 +81,7 @@ class LeaderPace {
   // Returns when the wait of this queue began, or nullopt if the leader need not serve it.
   std::optional<Duration> watch(const site::EventQueue::Waiting& queue, Watched& watched,
                                 const Position& now);
+  Duration postponement(const site::EventQueue::Waiting& queue) const;
   bool is_overtaken(Head& head) const;
   void plan_showing(Watched& watched, Duration since, const Debt& debt);
   void show_large(site::EventQueue::Waiting queue, Head& head, ServerIndex leader);

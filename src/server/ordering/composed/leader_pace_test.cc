@@ -78,6 +78,54 @@ TEST_F(LeaderPaceTest, ShowsAnEventAfter7BeatsAndChargesAfter16) {
   EXPECT_EQ(debt(), 50 * kBeat);
 }
 
+TEST_F(LeaderPaceTest, ExcusesThePauseBetweenProposalsBeyond6Beats) {
+  queue_.forget_update(key_of(update(1)));
+  time_proposals(12 * 26 * kBeat);
+  enqueue(update(1));
+  run(36 * kBeat);
+  EXPECT_EQ(debt(), 0ms);
+  run(4 * kBeat);
+  EXPECT_GT(debt(), 0ms);
+}
+
+TEST_F(LeaderPaceTest, ShowsASpareVoteAfterOneWaitAndChargesAfterTwo) {
+  const SpareEvents spare(epoch_.cluster, machine_, queue_, box_);
+  const Duration wait = spare_event_wait(epoch_.cluster.timeouts);
+  queue_.forget_update(key_of(update(1)));
+  commit_first_batch();
+  enqueue(accept_of_site_1(1, 1));
+  run(wait + 6 * kBeat);
+  EXPECT_TRUE(take_sent(wire::KIND_SITE_DATA).empty());
+  run(4 * kBeat);
+  EXPECT_FALSE(take_sent(wire::KIND_SITE_DATA).empty());
+  run(wait + 6 * kBeat);
+  EXPECT_EQ(debt(), 0ms);
+  run(50 * kBeat);
+  EXPECT_GT(debt(), 40 * kBeat);
+}
+
+TEST_F(LeaderPaceTest, ShowsAnUrgentVoteTogetherWithTheSpareOnesBeforeIt) {
+  const SpareEvents spare(epoch_.cluster, machine_, queue_, box_);
+  queue_.forget_update(key_of(update(1)));
+  commit_first_batch();
+  enqueue(accept_of_site_1(1, 1));
+  enqueue(accept_of_site_1(2, 2));
+  run(10 * kBeat);
+  EXPECT_EQ(take_sent(wire::KIND_SITE_DATA).size(), 2U);
+}
+
+TEST_F(LeaderPaceTest, AnAcknowledgementThatBecomesUrgentGetsItsAllowance) {
+  const SpareEvents spare(epoch_.cluster, machine_, queue_, box_);
+  queue_.forget_update(key_of(update(1)));
+  enqueue(acknowledgement_of_site_1(0));
+  run(50 * kBeat);
+  execute({site::testing::event_of_update(update(2, Bytes(40'000, 'x')).encoded)});
+  run(12 * kBeat);
+  EXPECT_EQ(debt(), 0ms);
+  run(12 * kBeat);
+  EXPECT_GT(debt(), 0ms);
+}
+
 TEST_F(LeaderPaceTest, ALeaderInDebtIsShownMoreThanTheHead) {
   for (std::uint64_t session = 2; session <= 20; ++session) enqueue(update(session));
   const auto most_shown = [this] {

@@ -44,16 +44,37 @@ site::EventQueue make_event_queue(const EpochConfig& epoch) {
 wire::BatchPtr Proposer::next_batch(const Position& now) {
   if (queue_.empty()) return empty_batch(now);
   // While batches are in flight, the next one waits until it is half full.
-  const OrderingConfig& ordering = epoch_.cluster.ordering;
-  const bool gathers = ordering.optimised && proposed_ > now.committed;
-  if (gathers && queue_.bytes() < ordering.max_batch_bytes / 2) return nullptr;
+  const bool gathers = epoch_.cluster.ordering.optimised && proposed_ > now.committed;
+  if (gathers && !is_half_full()) return nullptr;
   std::vector<Bytes> items = queue_.take_timeouts(site::timer_of(site::SiteVote::kStart));
-  // Other sites order only updates that are already late, so they need no window.
-  if (items.empty() && !now.only_start) items = queue_.take(now.site_leads ? &window_ : nullptr);
+  if (items.empty() && !now.only_start) items = take_due_events(now);
   if (items.empty()) return empty_batch(now);
+  spare_.on_batch();
   proposed_ = std::max(proposed_, now.committed) + 1;
   box_.output().marks.push_back({step::Mark::Kind::kOrderingStarted, proposed_});
   return wire::make_batch(std::move(items));
+}
+
+bool Proposer::is_half_full() const {
+  return queue_.bytes() >= epoch_.cluster.ordering.max_batch_bytes / 2;
+}
+
+// Spare events join any batch. Paused updates do not, because each commit would then cause a
+// proposal, and proposals that have once come in a burst would stay in one.
+std::vector<Bytes> Proposer::take_due_events(const Position& now) {
+  // Other sites order only updates that are already late, so they need no window.
+  site::UpdateWindow* window = now.site_leads ? &window_ : nullptr;
+  if (now.empty_is_due || flow_.is_log_full()) return queue_.take(window);
+  if (queue_.waiting_updates() > 0 && !pauses_updates()) return queue_.take(window);
+  if (!queue_.has_urgent_event() && queue_.has_site_data() && spare_.postpones()) return {};
+  return queue_.waiting_updates() > 0 ? queue_.take_without_updates() : queue_.take(window);
+}
+
+bool Proposer::pauses_updates() {
+  const std::size_t full = std::min<std::size_t>(local_batch_items(epoch_.cluster),
+                                                 updates_per_proposal(epoch_.cluster.ordering));
+  if (is_half_full() || queue_.waiting_updates() >= full) return false;
+  return !queue_.has_demanded_update() && spacing_.postpones();
 }
 
 wire::BatchPtr Proposer::empty_batch(const Position& now) {

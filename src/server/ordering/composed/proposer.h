@@ -3,8 +3,10 @@
 
 #include "protocol/agreement/core.h"
 #include "protocol/site/event_queue.h"
+#include "server/ordering/composed/spare_events.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/flow_control.h"
+#include "server/ordering/proposal_spacing.h"
 #include "server/step/outbox.h"
 
 namespace steward::ordering {
@@ -24,8 +26,14 @@ class Proposer {
 
   // All references outlive this object.
   Proposer(const EpochConfig& epoch, site::EventQueue& queue, site::UpdateWindow& window,
-           const FlowControl& flow, step::Outbox& box)
-      : epoch_(epoch), queue_(queue), window_(window), flow_(flow), box_(box) {}
+           const FlowControl& flow, ProposalSpacing& spacing, SpareEvents& spare, step::Outbox& box)
+      : epoch_(epoch),
+        queue_(queue),
+        window_(window),
+        flow_(flow),
+        spacing_(spacing),
+        spare_(spare),
+        box_(box) {}
 
   // The caller has to propose the batch. Null if there is none, and after an empty one the caller
   // does not ask again in this step.
@@ -34,12 +42,17 @@ class Proposer {
   void on_new_view();
 
  private:
+  bool is_half_full() const;
+  std::vector<Bytes> take_due_events(const Position& now);
+  bool pauses_updates();
   wire::BatchPtr empty_batch(const Position& now);
 
   const EpochConfig& epoch_;
   site::EventQueue& queue_;
   site::UpdateWindow& window_;
   const FlowControl& flow_;
+  ProposalSpacing& spacing_;
+  SpareEvents& spare_;
   step::Outbox& box_;
   Sequence proposed_ = 0;  // the highest local sequence number, in this view
 };

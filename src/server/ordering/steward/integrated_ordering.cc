@@ -385,6 +385,7 @@ EmptyBatches::Position IntegratedOrdering::position() const {
 
 // While the site agrees on one round, the next one waits until it is half full.
 void IntegratedOrdering::propose() {
+  follow_proposals(0);
   while (pool_.has_pending()) {
     const std::size_t room = room_in_round();
     if (room == 0) break;
@@ -395,8 +396,10 @@ void IntegratedOrdering::propose() {
     const bool is_half_full =
         executor_.aggregates() ? pool_.fills_half_a_round(room) : pool_.fills_half_a_batch();
     if ((!is_half_full && progress().busy) || is_braked()) return;
+    if (!pool_.fills_half_a_batch() && shared_.spacing.postpones()) return;
     std::vector<wire::BatchPtr> batches = take_round(room);
     if (batches.empty()) break;
+    follow_proposals(batches.size());
     executor_.step(hierarchy::Propose{std::move(batches)});
   }
   if (!flow_.is_log_full() && (!empty_batches_.is_due() || pool_.has_proposed())) return;
@@ -404,6 +407,14 @@ void IntegratedOrdering::propose() {
     empty_batches_.on_proposed();
     executor_.step(hierarchy::Propose{std::vector(room, wire::make_batch({}))});
   }
+}
+
+// Empty and bound batches are not counted, which can only shorten the pauses.
+void IntegratedOrdering::follow_proposals(std::size_t new_batches) {
+  const hierarchy::Progress now = progress();
+  const bool leads = now.leader == epoch_.self && now.constrained;
+  proposed_ = leads ? std::max(proposed_, now.aru) + new_batches : 0;
+  shared_.spacing.follow({state_.order.rules(), leads, proposed_, now.aru});
 }
 
 std::size_t IntegratedOrdering::room_in_round() const {

@@ -82,6 +82,7 @@ class IntegratedOrdering final : public Ordering {
   void follow_term();
   void ask_for_checkpoint();
   void propose();
+  void follow_proposals(std::size_t new_batches);
   std::size_t room_in_round() const;
   bool is_braked();
   std::vector<wire::BatchPtr> take_round(std::size_t room);
@@ -115,6 +116,8 @@ class IntegratedOrdering final : public Ordering {
   UpdateWaits waits_;
   RepresentativePace pace_;
   GlobalRenewalDriver renewal_;
+
+  Sequence proposed_ = 0;  // As the leader, this server has given out about so many sequences.
 
   // As the core was last told:
   bool work_expected_ = false;

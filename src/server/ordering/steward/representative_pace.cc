@@ -163,6 +163,12 @@ std::optional<Duration> RepresentativePace::update_allowance() const {
   return *with_leader + farthest;
 }
 
+// Only the leader knows how it spaces its proposals, but they take less than an update's allowance.
+Duration RepresentativePace::excused_pause(Duration allowance) const {
+  const Duration unexcused = kUpdateAllowance.beats / 4 * shared_.beats.length_with_signing();
+  return std::max(shared_.spacing.pause_for(allowance) - unexcused, Duration(0));
+}
+
 void RepresentativePace::follow_load(Duration allowance) {
   const OrderingConfig& ordering = epoch_.cluster.ordering;
   std::uint64_t bytes = ordering.max_batch_bytes / 2;
@@ -195,7 +201,7 @@ void RepresentativePace::on_timer(const Position& now) {
   }
   if (box_.now() > look_is_due_ + kOwnStall) excused_at_ = box_.now();
   follow_load(*allowance);
-  judge_own_site(*allowance, period_);
+  judge_own_site(*allowance + excused_pause(*allowance), period_);
   if (!leads()) return;
   for (auto& [site, other] : others_) judge_other_site(site, other, period_);
   if (!has_rotated_in_vain(now.core)) return;

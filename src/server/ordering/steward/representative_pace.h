@@ -75,6 +75,7 @@ class RepresentativePace {
   void follow_views(const Position& now);
   void follow_deliveries(Sequence aru);
   bool lacks_delivery(Duration before, Duration allowance);
+  Duration excused_pause(Duration allowance) const;
   void follow_load(Duration allowance);
   void on_site_view(SiteId site, View view);
   // Returns whether a Proposal has waited too long for that site, or for any if none is given.

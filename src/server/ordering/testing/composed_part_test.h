@@ -31,6 +31,23 @@ class ComposedPartTest : public PartTest {
     return data;
   }
 
+  wire::SiteData accept_of_site_1(std::uint64_t number, Sequence sequence) const {
+    wire::AgreementMessage body;
+    body.mutable_accept()->set_sequence(sequence);
+    body.mutable_accept()->set_digest(first_batch()->digest.str());
+    return from_site_1(number, body);
+  }
+
+  // This site leads under wide Paxos, and commits one update with the Accept of site 2.
+  void commit_first_batch() {
+    execute({site::testing::event_of_update(first_batch()->items.at(0))});
+    wire::SiteData accept = accept_of_site_1(1, 1);
+    accept.set_site(2);
+    execute({site::testing::event(accept)});
+    ASSERT_EQ(machine_.wide().committed, 1U);
+  }
+  wire::BatchPtr first_batch() const { return wire::make_batch({update(1000).encoded}); }
+
   // The first acknowledgement of site 1, for so many messages.
   static wire::SiteData acknowledgement_of_site_1(std::uint64_t taken) {
     wire::AckVector ack;
@@ -44,6 +61,9 @@ class ComposedPartTest : public PartTest {
     return data;
   }
 
+  void enqueue(const wire::SiteData& data) {
+    ASSERT_TRUE(queue_.add_site_data(std::make_shared<const wire::SiteData>(data)));
+  }
   void enqueue(const verify::CheckedUpdate& one) {
     ASSERT_TRUE(queue_.add_update(key_of(one), one.encoded));
   }

@@ -71,6 +71,15 @@ class PacePartTest : public ComposedPartTest {
     }
   }
 
+  // The last proposals of this site have needed so long to be committed.
+  void time_proposals(Duration round_trip) {
+    for (Sequence sequence = 1; sequence <= 2; ++sequence) {
+      shared_.spacing.follow({Rules::newest(), true, sequence, sequence - 1});
+      pass(round_trip);
+      shared_.spacing.follow({Rules::newest(), true, sequence, sequence});
+    }
+  }
+
   // Returns the first debt that this part reports.
   template <class Part>
   static Duration debt_of(const Part& part) {
