@@ -144,6 +144,10 @@ bool EventQueue::add_site_data(std::shared_ptr<const wire::SiteData> data) {
   LinkQueue& link = links_[data->site()];
   const auto [first, last] = link_range(*data);
   const bool acknowledges = keep_acknowledgement(link, *data);
+  // A Byzantine sender can give the leader a spare version of what the followers find urgent.
+  const bool is_refused =
+      first == 0 ? !acknowledges && link.ack_only : link.waiting.contains(first);
+  if (is_refused && !is_spare_(*data)) link.refused_urgent = true;
   if (first == 0) return acknowledges;
   if (last < link.next || link.waiting.contains(first)) return false;
   const bool full = link.waiting.size() >= limits_.link_entries ||
@@ -237,7 +241,8 @@ bool EventQueue::has_work() const {
 bool EventQueue::has_urgent_event() const {
   const auto is_urgent = [this](const auto& entry) {
     const LinkQueue& link = entry.second;
-    return has_urgent_data(link) || (link.ack_only && !is_spare_(*link.ack_only));
+    return link.refused_urgent || has_urgent_data(link) ||
+           (link.ack_only && !is_spare_(*link.ack_only));
   };
   return !timeouts_.empty() || !renewals_.empty() || std::ranges::any_of(links_, is_urgent);
 }
@@ -452,6 +457,7 @@ void EventQueue::draw_timeouts(Drawer& drawer, std::optional<std::uint64_t> only
 }
 
 bool EventQueue::draw_link(LinkQueue& link, Drawer& drawer) {
+  link.refused_urgent = false;
   while (!link.waiting.empty() &&
          link_range(*link.waiting.begin()->second.data).second < link.next) {
     drop_site_data(link, link.waiting.begin());

@@ -186,6 +186,7 @@ class EventQueue {
     Duration ack_since{0};
     std::uint64_t stamped_ack = 0;      // This was the newest when it got that stamp and mark.
     std::uint64_t let_through = 0;      // up to this link sequence, ready or not
+    bool refused_urgent = false;        // Since the last batch, urgent data came that is not kept.
     std::uint32_t data_before_ack = 0;  // So many were drawn while `ack_only` has waited.
   };
 

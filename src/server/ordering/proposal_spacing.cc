@@ -59,10 +59,14 @@ void ProposalSpacing::add_round_trip(Duration time) {
   if (round_trips_.size() > 1) pause_ = pause_for(std::ranges::min(round_trips_));
 }
 
+// Proposals that others cause, as by late updates, do not prolong a wait that has begun.
 bool ProposalSpacing::postpones() {
-  if (box_.now() >= next_proposal_) return false;
+  const Duration end = std::min(waits_until_.value_or(next_proposal_), next_proposal_);
+  waits_until_.reset();
+  if (box_.now() >= end) return false;
+  waits_until_ = end;
   probe<"leader spaces its proposals">();
-  timer_.start(next_proposal_ - box_.now());
+  timer_.start(end - box_.now());
   return true;
 }
 

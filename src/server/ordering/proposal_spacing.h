@@ -54,6 +54,7 @@ class ProposalSpacing {
   std::deque<Duration> round_trips_;
   Duration pause_{0};
   Duration next_proposal_{0};
+  std::optional<Duration> waits_until_;  // Updates have begun to wait for this time.
 };
 
 }  // namespace steward::ordering

@@ -50,7 +50,9 @@ TEST_F(ProposalSpacingTest, NoUpdateWaitsLongerThanOnePause) {
   commit_one_in(240ms);
   commit_one_in(240ms);
   for (int i = 0; i < 16; ++i) propose();
+  EXPECT_TRUE(spacing_.postpones());
   pass(19ms);
+  propose();
   EXPECT_TRUE(spacing_.postpones());
   pass(1ms);
   EXPECT_FALSE(spacing_.postpones());

@@ -63,6 +63,18 @@ TEST_F(SpareEventsTest, TheQuestionOfARestartedSiteIsUrgent) {
   EXPECT_TRUE(queue_.has_urgent_event());
 }
 
+// Followers time the version that they have, and this server times the one that it could show.
+TEST_F(SpareEventsTest, AnUrgentVersionOfASpareVoteEndsTheLeadersWait) {
+  enqueue(accept_of_site_1(1, 1));
+  EXPECT_FALSE(queue_.add_site_data(std::make_shared<wire::SiteData>(accept_of_site_1(1, 1))));
+  EXPECT_FALSE(queue_.has_urgent_event());
+  EXPECT_FALSE(queue_.add_site_data(std::make_shared<wire::SiteData>(accept_of_site_1(1, 2))));
+  EXPECT_TRUE(queue_.has_urgent_event());
+  EXPECT_TRUE(queue_.waiting(0).at(0).is_spare);
+  EXPECT_EQ(queue_.take().size(), 1U);
+  EXPECT_FALSE(queue_.has_urgent_event());
+}
+
 TEST_F(SpareEventsTest, NothingIsSpareInVersion8) {
   state_.application.set_rules(8);
   enqueue(accept_of_site_1(1, 1));
