@@ -104,12 +104,9 @@ class Overload : public WorldCase {
     for (const ServerId id : world_->cluster().servers_of(2)) world_->inject(Crash{id});
     world_->run_for(earlier);
     // A link that is idle at the crash would be found broken only after the new leader's first
-    // batch.
-    const auto is_link_idle = [this] {
-      const wire::LinkStatus link = status({1, 1}).links(0);
-      return link.acked() + 1 == link.next_out();
-    };
-    while (is_link_idle()) world_->run_for(10ms);
+    // batch. An older message does not keep it busy, because its acknowledgement may be postponed.
+    const auto sent = [this] { return status({1, 1}).links(0).next_out(); };
+    for (const std::uint64_t old = sent(); sent() == old;) world_->run_for(10ms);
     world_->inject(Crash{{0, 0}});
     const Duration start = world_->now();
     world_->run_for(500ms);
