@@ -33,7 +33,15 @@ Fitness::Fitness(const EpochConfig& epoch, const Beats& beats, const SiteEchoes&
 void Fitness::on_round(Duration now) {
   const Duration round = wide_question_period(epoch_.cluster);
   const bool is_worse = is_slow() || is_badly_connected();
-  debt_.pass(round, is_worse ? round : Duration(0));
+  // A slow site orders rarely, and the others' conditions lapse in between. Such a round does not
+  // show that the site has recovered.
+  std::uint32_t able = 0;
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    if (site != epoch_.self.site && could_lead(site, std::numeric_limits<int>::max())) ++able;
+  }
+  const bool is_undecided =
+      beats_.own_work() > kNoticeableBeat && able < epoch_.cluster.quorums().quorum();
+  if (is_worse || !is_undecided) debt_.pass(round, is_worse ? round : Duration(0));
   worse_until_ = is_worse ? now + debt_.budget() : Duration(0);
 }
 
