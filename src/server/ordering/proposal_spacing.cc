@@ -19,6 +19,16 @@ constexpr int kLongestPausePart = 32;
 // So many proposals may follow each other at once, which spares a few clients any wait.
 std::int64_t unspaced_proposals(const OrderingConfig& ordering) { return ordering.wide_window / 4; }
 
+// A logical machine's log may be full before its window, and more proposals would then fill it
+// sooner.
+bool has_room_for_spacing(const ClusterConfig& config) {
+  const OrderingConfig& ordering = config.ordering;
+  const bool has_short_log = config.wide != WideProtocol::kSteward &&
+                             ordering.wide_checkpoint_interval < ordering.wide_window;
+  return ordering.optimised && config.sites.size() > 1 && !has_short_log &&
+         ordering.wide_window >= kLeastSpacedWindow;
+}
+
 }  // namespace
 
 Duration ProposalSpacing::pause_for(Duration round_trip) const {
@@ -30,8 +40,7 @@ Duration ProposalSpacing::pause_for(Duration round_trip) const {
 
 void ProposalSpacing::follow(const Position& now) {
   const OrderingConfig& ordering = config_.ordering;
-  is_enabled_ = now.rules.has(Feature::kPostponedBatches) && ordering.optimised &&
-                config_.sites.size() > 1 && ordering.wide_window >= kLeastSpacedWindow;
+  is_enabled_ = now.rules.has(Feature::kPostponedBatches) && has_room_for_spacing(config_);
   const Sequence before = std::exchange(proposed_, now.proposed);
   const Duration time = box_.now();
   if (!is_enabled_ || !now.leads || time == Duration(0)) {  // The first step has no time.

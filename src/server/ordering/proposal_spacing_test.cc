@@ -32,7 +32,7 @@ class ProposalSpacingTest : public PartTest {
     return proposals;
   }
 
-  ClusterConfig config_ = three_sites();
+  ClusterConfig config_ = three_sites_with_long_log();
   ProposalSpacing spacing_{config_, box_};
   ProposalSpacing::Position now_{Rules::newest(), true};
 };
@@ -87,6 +87,13 @@ TEST_F(ProposalSpacingTest, DoesNothingInVersion8OrWithASmallWindow) {
   EXPECT_EQ(spacing_.pause(), 0ms);
   now_.rules = Rules::newest();
   config_.ordering.wide_window = 7;
+  commit_one_in(240ms);
+  commit_one_in(240ms);
+  EXPECT_EQ(spacing_.pause(), 0ms);
+}
+
+TEST_F(ProposalSpacingTest, DoesNothingIfTheLogIsShorterThanTheWindow) {
+  --config_.ordering.wide_checkpoint_interval;
   commit_one_in(240ms);
   commit_one_in(240ms);
   EXPECT_EQ(spacing_.pause(), 0ms);

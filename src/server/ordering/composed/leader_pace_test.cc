@@ -10,7 +10,7 @@ namespace {
 // Server 0 leads, and one client's update has just arrived at server 1.
 class LeaderPaceTest : public PacePartTest {
  protected:
-  LeaderPaceTest() { enqueue(update(1)); }
+  LeaderPaceTest() : PacePartTest({0, 1}, three_sites_with_long_log()) { enqueue(update(1)); }
 
   void on_timer(step::TimerClass timer_class) override {
     if (timer_class == step::TimerClass::kLeaderPace) pace_.on_timer();

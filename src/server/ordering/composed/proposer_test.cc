@@ -7,6 +7,8 @@ namespace {
 
 class ProposerTest : public PacePartTest {
  protected:
+  ProposerTest() : PacePartTest({0, 1}, three_sites_with_long_log()) {}
+
   void begin_pause() {
     time_proposals(240ms);
     shared_.spacing.follow({Rules::newest(), true, 10, 2});

@@ -86,6 +86,13 @@ inline ClusterConfig three_sites(WideProtocol wide = WideProtocol::kPaxos) {
   return site::testing::cluster(3, 4, LocalProtocol::kPbft, wide);
 }
 
+// Proposals are spaced only if the log is at least as long as the window.
+inline ClusterConfig three_sites_with_long_log() {
+  ClusterConfig config = three_sites();
+  config.ordering.wide_checkpoint_interval = config.ordering.wide_window;
+  return config;
+}
+
 class PartTest : public ::testing::Test {
  protected:
   static constexpr std::uint64_t kNonce = 77;
