@@ -95,6 +95,14 @@ enum class Feature : std::uint8_t {
   kMovableLead,
   kQuorumReads,
   kPostponedBatches,
+  kLargeRangeRemovals,
+  kRaisedWorkBudgets,
+  kDrainableStore,
+  kRangesAcrossScores,
+  kVariedRandomChoices,
+  kMessagePack,
+  kInspectionCommands,
+  kImportedRules,
   kCount,
 };
 
@@ -251,6 +259,19 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "A cluster of one site answers linearizable reads without ordering."},
     {Feature::kPostponedBatches, 9,
      "The leader site spaces its proposals, and votes that decide nothing wait for another batch."},
+    {Feature::kLargeRangeRemovals, 9,
+     "A range of a sorted set is removed at any size, and its names are swept later."},
+    {Feature::kRaisedWorkBudgets, 9, "Operators can raise the budgets of work."},
+    {Feature::kDrainableStore, 9,
+     "Moves and scripts that remove data may exceed maxmemory by a reserve."},
+    {Feature::kRangesAcrossScores, 9, "A range of names in a sorted set may span several scores."},
+    {Feature::kVariedRandomChoices, 9,
+     "Random choices differ between simultaneous requests and scripts."},
+    {Feature::kMessagePack, 9, "Scripts have the library `cmsgpack`."},
+    {Feature::kInspectionCommands, 9,
+     "The key-value store has EVAL_RO, EVALSHA_RO, TOUCH, RANDOMKEY and MEMORY USAGE."},
+    {Feature::kImportedRules, 9,
+     "Access rules can have the password hashes and the forms of Redis' ACL files."},
 }};
 
 // New clusters begin with these rules.
