@@ -37,8 +37,8 @@ def entries(section: str) -> dict[str, str]:
     """An entry is indented by 2, and what is said of it begins in column 30."""
     found = {}
     for first, rest in re.findall(r"^  (\S.*)((?:\n {30}.*)*)", section, re.MULTILINE):
-        beside = (not rest or not first.startswith("-") or "  " in first
-                  or re.match(r".{27} [A-Z][a-z]", first) is not None)
+        beside = (not rest or "  " in first
+                  or re.match(r".{27} (?!Excludes:|Needs:)[A-Z][a-z]", first) is not None)
         found[first[:28].strip() if beside else first] = (first[28:] if beside else "") + rest
     return {head: " ".join(text.split()) for head, text in found.items()}
 
@@ -52,7 +52,7 @@ def read_verbs(program: Path, words: list[str]) -> Iterator[Verb]:
     options, _, listed = rest.partition("\nSubcommands")
     if len(words) == 1:  # The program's own help has two columns, and only a few words for each entry.
         verbs = {word: help_of(program, word).splitlines()[0]
-                 for word in re.findall(r"  ([a-z]+)  ", listed)}
+                 for word in re.findall(r"  ([a-z-]+)  ", listed)}
     else:
         verbs = dict(re.findall(r"^  (\S+)\s+(.*(?:\n {30}.*)*)", listed, re.MULTILINE))
     yield Verb(words, about, rest.splitlines()[0], entries(options) or PROGRAM_OPTIONS, verbs)
@@ -76,10 +76,21 @@ def man_page(verb: Verb, guides: list[str]) -> str:
     return "\n".join([*lines, ".SH SEE ALSO", roff(", ".join(f"{one}(7)" for one in guides)), ""])
 
 
+def as_definitions(table: re.Match[str]) -> str:
+    """The tables of the reference are too wide for a terminal, so each row becomes a paragraph."""
+    heads, _, *rows = ([cell.strip().replace("\\|", "|") for cell in re.split(r"(?<!\\)\|", line)[1:-1]]
+                       for line in table[0].splitlines())
+    labels = [f"*{head}:* " for head in heads[1:]] if len(heads) > 2 else [""]
+    return "\n".join(f"{term}\n: " + "  \n".join(label + cell for label, cell in zip(labels, cells) if cell)
+                     + "\n" for term, *cells in rows)
+
+
 def guide_page(name: str, source: Path) -> str:
     title, text = source.read_text("utf-8").split("\n", 1)
     text = re.sub(r"\[([\w-]+)\.md\]\([^)]*\)", r"steward-\1(7)", text)
     text = re.sub(r"\[([^]\n]*)\]\([^)]*\)", r"\1", text.replace("\n##", "\n#"))
+    if source.parent.name == "reference":
+        text = re.sub(r"(?m)(?:^\|.*\n)+", as_definitions, text)
     return subprocess.check_output(
         ["lowdown", "-stman", "--out-no-smarty", f"-Mtitle={name.upper()}", "-Msection=7"],
         input=f"# NAME\n\n{name} - {title.lstrip('# ')}\n\n# DESCRIPTION\n{text}", encoding="utf-8")
