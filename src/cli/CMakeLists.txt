@@ -85,5 +85,4 @@ if(STEWARD_TESTS)
   target_sources(cli_test PRIVATE dashboard/cluster_view_test.cc dashboard/event_log_test.cc
     dashboard/page_test.cc dashboard/rates_test.cc status/problem_test.cc)
   target_link_libraries(cli_test PRIVATE steward_dashboard_model)
-  target_compile_definitions(cli_test PRIVATE STEWARD_DOCS="${PROJECT_SOURCE_DIR}/docs")
 endif()

@@ -189,7 +189,7 @@ class AlertRules(PromtoolCase):
     def test_every_alert_has_a_case_and_is_in_the_manual(self):
         alerts = set(re.findall(r"alert: Steward(\w+)", RULES.read_text()))
         self.assertEqual({one.split()[0] for _, _, fired in cases() for one in fired}, alerts)
-        manual = (SHIPPED.parents[1] / "docs" / "operations.md").read_text()
+        manual = (SHIPPED.parents[1] / "docs" / "reference" / "alerts.md").read_text()
         self.assertEqual(set(re.findall(r"`Steward(\w+)`", manual)), alerts)
 
     def test_exactly_the_expected_alerts_fire(self):

@@ -9,6 +9,9 @@ COMP_WORDS=(steward keys verify --pass) COMP_CWORD=3
 _steward steward --pass verify
 [[ ${COMPREPLY[*]} == --passphrase-file ]]
 grep StewardNoProgress /usr/share/steward/monitoring/alerts.yml
+for page in commands command-line metrics alerts status limits; do
+  ls /usr/share/doc/steward/docs/reference/$page.md /usr/share/man/man7/steward-reference-$page.7.gz
+done
 zgrep repair /usr/share/man/man1/steward-server.1.gz
 zgrep executors /usr/share/man/man1/steward-trusted.1.gz
 zgrep ceremony /usr/share/man/man7/steward-keys.7.gz

@@ -1,5 +1,5 @@
-// Every kind of problem that `steward status` reports. The table in
-// docs/operations.md#problems-that-status-reports is printed from these rows by problem_test.cc.
+// Every kind of problem that `steward status` reports. tools/reference writes
+// docs/reference/status.md#problem-codes from these rows.
 #pragma once
 
 #include <array>
@@ -11,7 +11,7 @@ struct ProblemKind {
   std::string_view code;      // Programs rely on it, so a released code never changes.
   std::string_view sentence;  // Each pair of braces takes one value.
   std::string_view excerpt;   // The manual quotes this part of the sentence.
-  std::string_view remedy;    // This is Markdown, with links that start from the manual's page.
+  std::string_view remedy;    // This is Markdown, with links relative to docs/operations.md.
 };
 
 inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({

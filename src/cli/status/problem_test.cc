@@ -1,10 +1,7 @@
 #include "cli/status/problem.h"
 
-#include <fmt/core.h>
 #include <gtest/gtest.h>
 
-#include <cstddef>
-#include <fstream>
 #include <set>
 #include <string>
 #include <string_view>
@@ -14,38 +11,6 @@
 
 namespace steward::cli {
 namespace {
-
-constexpr std::string_view kHeadOfProblemTable = "| Code | The line says | What to do |";
-
-std::string table_of_problem_kinds() {
-  std::string table = fmt::format("{}\n|---|---|---|\n", kHeadOfProblemTable);
-  for (const ProblemKind& kind : kProblemKinds) {
-    table += fmt::format("| `{}` | {} | {} |\n", kind.code, kind.excerpt, kind.remedy);
-  }
-  for (std::size_t at = 0; (at = table.find("{}", at)) != std::string::npos;) {
-    table.replace(at, 2, "…");
-  }
-  return table;
-}
-
-std::string problem_table_in_manual() {
-  std::ifstream page(STEWARD_DOCS "/operations.md");
-  std::string table;
-  for (std::string line; std::getline(page, line);) {
-    if (table.empty() && line != kHeadOfProblemTable) continue;
-    if (line.empty()) break;
-    table += line + "\n";
-  }
-  return table;
-}
-
-TEST(ProblemKinds, TheManualHasTheirTable) {
-  const std::string table = table_of_problem_kinds();
-  EXPECT_TRUE(problem_table_in_manual() == table)
-      << "The table of problems in docs/operations.md is stale. Replace it with the output of\n"
-         "  build/release/src/cli/cli_test --gtest_filter='ProblemKinds.*' | grep '^|'\n"
-      << table;
-}
 
 TEST(ProblemKinds, CodesDifferAndExcerptsComeFromTheSentences) {
   std::set<std::string_view> codes;
