@@ -1,12 +1,13 @@
-# Lua 5.1.5, Lua CJSON 2.1.0 and Lua BitOp 1.0.2 (MIT license), each with the changes of its patch:
-# the object library `steward_lua`. They are built from Debian's source packages, which the hashes
-# pin, because the work of a script has to be counted inside them.
+# Lua 5.1.5, Lua CJSON 2.1.0, Lua BitOp 1.0.2 and lua-cmsgpack 0.4.0 (MIT license), each with the
+# changes of its patch: the object library `steward_lua`. They are built from Debian's source
+# packages, which the hashes pin, because the work of a script has to be counted inside them.
 
 # steward_fetch_source(ARCHIVE SHA256): puts the archive of a Debian source package into build/deps,
 # unless it is there with the right content.
 function(steward_fetch_source archive sha256)
   string(REGEX REPLACE "_.*" "" _package ${archive})
-  set(_url http://deb.debian.org/debian/pool/main/l/${_package}/${archive})
+  string(SUBSTRING ${_package} 0 1 _initial)
+  set(_url http://deb.debian.org/debian/pool/main/${_initial}/${_package}/${archive})
   set(_file ${STEWARD_DEPS}/${archive})
   if(EXISTS ${_file})
     file(SHA256 ${_file} _found)
@@ -34,7 +35,7 @@ function(steward_unpack_source archive folder patch destination)
   find_program(STEWARD_PATCH patch REQUIRED)
   set(_draft ${STEWARD_DEPS}/unpacked)
   file(REMOVE_RECURSE ${_draft})
-  file(ARCHIVE_EXTRACT INPUT ${STEWARD_DEPS}/${archive} DESTINATION ${_draft})
+  file(ARCHIVE_EXTRACT INPUT ${STEWARD_DEPS}/${archive} DESTINATION ${_draft} ${ARGN})
   execute_process(COMMAND ${STEWARD_PATCH} -p1 --force --input=${patch}
     WORKING_DIRECTORY ${_draft}/${folder} OUTPUT_VARIABLE _why ERROR_VARIABLE _why
     RESULT_VARIABLE _code)
@@ -45,9 +46,9 @@ function(steward_unpack_source archive folder patch destination)
   file(REMOVE_RECURSE ${_draft})
 endfunction()
 
-# steward_patched_source(VARIABLE ARCHIVE FOLDER PATCH SHA256): sets the variable to a patched copy
-# of the archive's folder. All build directories share one copy for each content of the patch. A
-# rename creates it, so it is complete if it exists.
+# steward_patched_source(VARIABLE ARCHIVE FOLDER PATCH SHA256 [PATTERNS FILE...]): sets the variable
+# to a patched copy of the archive's folder, or of only those files. All build directories share one
+# copy for each content of the patch. A rename creates it, so it is complete if it exists.
 function(steward_patched_source variable archive folder patch sha256)
   set(_patch ${CMAKE_CURRENT_LIST_DIR}/${patch})
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${_patch})
@@ -62,7 +63,7 @@ function(steward_patched_source variable archive folder patch sha256)
   file(LOCK ${STEWARD_DEPS}/lock GUARD FUNCTION TIMEOUT 300)
   if(NOT EXISTS ${_dir})
     steward_fetch_source(${archive} ${sha256})
-    steward_unpack_source(${archive} ${folder} ${_patch} ${_dir})
+    steward_unpack_source(${archive} ${folder} ${_patch} ${_dir} ${ARGN})
   endif()
 endfunction()
 
@@ -72,12 +73,17 @@ steward_patched_source(_cjson_dir lua-cjson_2.1.0+dfsg.orig.tar.gz lua-cjson-2.1
   lua-cjson.patch 94f1fce36742cf00e99c5071b309b9f71e6e7daf60a7151f7bf4ac0a97259ac4)
 steward_patched_source(_bitop_dir lua-bitop_1.0.2.orig.tar.gz LuaBitOp-1.0.2 lua-bitop.patch
   1207c9293dcd52eb9dca6538d1b87352bd510f4e760938f5048433f7f272ce99)
+# Only this file is unpacked, because it would otherwise include the headers of Redis' own Lua.
+set(_cmsgpack deps/lua/src/lua_cmsgpack.c)
+steward_patched_source(_redis_dir redis_7.0.15.orig.tar.gz redis-7.0.15 lua-cmsgpack.patch
+  4b1dc4ee6d622a09fff9c6777191209750fb5e5a725ef78ea012d6eef4c22982
+  PATTERNS redis-7.0.15/${_cmsgpack})
 
 # The libraries for files, processes, modules and debugging are left out.
 set(_lua_sources lapi lauxlib lbaselib lcode ldebug ldo ldump lfunc lgc llex lmathlib lmem lobject
   lopcodes lparser lstate lstring lstrlib ltable ltablib ltm lundump lvm lzio)
 list(TRANSFORM _lua_sources REPLACE "(.+)" "${_lua_dir}/src/\\1.c")
-set(_lua_libraries ${_cjson_dir}/lua_cjson.c ${_bitop_dir}/bit.c)
+set(_lua_libraries ${_cjson_dir}/lua_cjson.c ${_bitop_dir}/bit.c ${_redis_dir}/${_cmsgpack})
 set_source_files_properties(${_lua_libraries} PROPERTIES INCLUDE_DIRECTORIES ${_lua_dir}/src)
 list(APPEND _lua_sources ${_lua_libraries})
 # As C++, Lua raises its errors as exceptions, so destructors run.

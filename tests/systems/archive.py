@@ -57,7 +57,7 @@ def check_contents(tree: Path) -> None:
     for part in ["headers of Boost", *(f"lib/{path.name}" for path in tree.glob("lib/*.so*"))]:
         expect(part in sources and (tree / "licenses" / sources[part]).is_file(),
                f"the archive lacks the source or the licence of {part}")
-    for name in ("blst", "Lua 5", "Lua CJSON", "Lua BitOp"):
+    for name in ("blst", "Lua 5", "Lua CJSON", "Lua BitOp", "lua-cmsgpack"):
         expect(name in (tree / "licenses/steward").read_text(), f"{name} has no licence")
 
 

@@ -205,11 +205,19 @@ int on_missing_global(lua_State* lua) {
   return raise(lua, "Script attempted to access nonexistent global variable '" + name + "'");
 }
 
+// An upvalue in place of the parameter would take memory, and so change the price of every script.
+template <bool kHasMessagePack>
 int open_missing_library(lua_State* lua) {
   const BytesView name = text_at(lua, 2);
-  if (name != "bit" && name != "cjson") return on_missing_global(lua);
-  const lua_CFunction open = name == "bit" ? luaopen_bit : luaopen_cjson;
-  open(lua);
+  if (name == "bit") {
+    luaopen_bit(lua);
+  } else if (name == "cjson") {
+    luaopen_cjson(lua);
+  } else if (kHasMessagePack && name == "cmsgpack") {
+    luaopen_cmsgpack(lua);
+  } else {
+    return on_missing_global(lua);
+  }
   lua_pushvalue(lua, 2);
   lua_pushvalue(lua, -2);
   lua_rawset(lua, LUA_GLOBALSINDEX);
@@ -335,9 +343,11 @@ void open_globals(lua_State* lua, Rules rules) {
 }
 
 void seal_globals(lua_State* lua, Rules rules) {
-  const bool has_libraries = rules.has(Feature::kScriptLibraries);
+  lua_CFunction on_missing = on_missing_global;
+  if (rules.has(Feature::kScriptLibraries)) on_missing = open_missing_library<false>;
+  if (rules.has(Feature::kMessagePack)) on_missing = open_missing_library<true>;
   lua_createtable(lua, 0, 2);
-  lua_pushcclosure(lua, has_libraries ? open_missing_library : on_missing_global, 0);
+  lua_pushcclosure(lua, on_missing, 0);
   lua_setfield(lua, -2, "__index");
   lua_pushcclosure(lua, on_new_global, 0);
   lua_setfield(lua, -2, "__newindex");

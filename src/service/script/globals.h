@@ -10,8 +10,8 @@ namespace steward::script {
 
 void open_globals(lua_State* lua, Rules rules);
 // From now on, reading a missing global variable or creating one is an error, as in Redis.
-// With Feature::kScriptLibraries, `cjson` and `bit` are opened when they are first read, so that
-// other scripts do not pay for them.
+// The libraries `cjson`, `bit` and `cmsgpack` are opened when they are first read, so that other
+// scripts do not pay for them.
 void seal_globals(lua_State* lua, Rules rules);
 
 }  // namespace steward::script

@@ -1,5 +1,7 @@
 #include "service/script/library_hooks.h"
 
+#include <bit>
+#include <cmath>
 #include <limits>
 
 #include "common/features.h"
@@ -52,6 +54,10 @@ const char* skip_magnitude(const char* text) {
 }
 
 }  // namespace
+
+double with_canonical_nan(double number) {
+  return std::isnan(number) ? std::bit_cast<double>(std::uint64_t{0x7ff8} << 48) : number;
+}
 
 bool begins_with_word(const char* text, std::string_view word) {
   for (const char letter : word) {

@@ -1,5 +1,5 @@
-// What the libraries `cjson` and `bit` call after cmake/lua-cjson.patch and cmake/lua-bitop.patch
-// have changed them. They need a meter that counts work, and a limit throws hooks::Stop.
+// What the libraries `cjson`, `bit` and `cmsgpack` call after their patches in cmake/ have changed
+// them. They need a meter that counts work, and a limit throws hooks::Stop.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@ struct lua_State;
 // The libraries define these. Each pushes a new table of functions.
 int luaopen_bit(lua_State* lua);
 int luaopen_cjson(lua_State* lua);
+int luaopen_cmsgpack(lua_State* lua);
 
 namespace steward::script::hooks {
 
@@ -26,9 +27,17 @@ inline constexpr std::int64_t kJsonToken = 8;
 inline constexpr std::int64_t kJsonByte = 3;
 inline constexpr std::int64_t kJsonEscape = 16;
 inline constexpr std::int64_t kUnwoundJsonLevel = 2048;
+inline constexpr std::int64_t kMessagePackCall = 64;
+inline constexpr std::int64_t kMessagePackValue = 48;
+inline constexpr std::int64_t kMessagePackKey = 32;
+inline constexpr std::int64_t kUnwoundMessagePackLevel = 2048;
 
-// This bounds the C stack. It is also the library's default.
+// These bound the C stack. The first is also its library's default.
 inline constexpr int kMostJsonLevels = 1000;
+inline constexpr int kMostMessagePackLevels = 1000;
+
+// Replaces every NaN by the same one, because its sign and payload depend on the processor.
+double with_canonical_nan(double number);
 
 // Ignores the case of `text`, which ends with a NUL. `word` has only lower-case letters.
 bool begins_with_word(const char* text, std::string_view word);

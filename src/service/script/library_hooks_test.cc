@@ -1,4 +1,5 @@
-// The libraries `cjson` and `bit`. The values of the tests "AsInRedis" come from Redis 7.0.15.
+// The libraries `cjson`, `bit` and `cmsgpack`. The values of the tests "AsInRedis" come from
+// Redis 7.0.15, with which tests/redis compares `cmsgpack` directly.
 
 #include <fmt/core.h>
 #include <gtest/gtest.h>
@@ -154,6 +155,11 @@ TEST_F(ScriptLibraries, CannotEscapeTheLimits) {
            {"local s = 'x' for i = 1, 22 do s = s .. s end pcall(cjson.encode, {s, type})",
             "memory"},
            {"while true do pcall(cjson.new) end", "memory"},
+           {"local t = {} for i = 1, 9 do t[i] = t end pcall(cmsgpack.pack, t)", "instructions"},
+           {"local s = 'x' for i = 1, 20 do s = s .. s end local t = {s} t[2] = t "
+            "pcall(cmsgpack.pack, t)",
+            "memory"},
+           {R"(pcall(cmsgpack.unpack, '\221\1\0\0\0' .. ('\144'):rep(4e5)))", "memory"},
        }) {
     const Outcome outcome = run(source);
     EXPECT_EQ(outcome.end, Outcome::End::kOverLimit) << source;
@@ -181,6 +187,67 @@ TEST_F(ScriptLibraries, PayForEachByteValueAndLevel) {
   EXPECT_GT(price_of("pcall(cjson.encode, v)", "{} v[1] = v"), 1'000'000U);
   const char* const numbers = "{('a'):rep(1000):byte(1, -1)}";
   EXPECT_GT(price_of("bit.bor(unpack(v))", numbers), price_of("unpack(v)", numbers) + 10'000);
+}
+
+using MessagePack = ScriptLibraries;
+
+TEST_F(MessagePack, IsMissingInVersion8) {
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "Steward does not support 'cmsgpack' in scripts",
+                      run("return cmsgpack", Rules(8)).reply.text);
+}
+
+TEST_F(MessagePack, NumbersDoNotDependOnTheProcessor) {
+  const char* const nan = "203 127 248 0 0 0 0 0 0";
+  expect_values({
+      {"cmsgpack.pack(0/0):byte(1, -1)", nan},
+      {"cmsgpack.pack(-(0/0)):byte(1, -1)", nan},
+      {R"(cmsgpack.pack(cmsgpack.unpack('\202\255\128\0\1')):byte(1, -1))", nan},
+      {"cmsgpack.pack(2^63):byte(1, -1)", "202 95 0 0 0"},
+      {"cmsgpack.pack(-2^63):byte(1, -1)", "211 128 0 0 0 0 0 0 0"},
+      {"cmsgpack.pack({[2^32 + 1] = 1}):byte()", "129"},
+  });
+}
+
+TEST_F(MessagePack, RefusesHostileBytes) {
+  expect_values({
+      {R"(#cmsgpack.unpack(('\145'):rep(1000) .. 1))", "1"},
+      {R"(select('#', cmsgpack.unpack(('\144\128'):rep(2000))))", "4000"},
+      {R"(cmsgpack.unpack(('\145'):rep(1001) .. 1))", "More than 1000 nested tables in input."},
+      {R"(cmsgpack.unpack(('\129'):rep(1e5)))", "More than 1000 nested tables in input."},
+      {R"(cmsgpack.unpack('\219\255\255\255\255a'))", "Missing bytes in input."},
+      {R"(cmsgpack.unpack('\221\255\255\255\255a'))", "Missing bytes in input."},
+      {R"(cmsgpack.unpack('\223\255\255\255\255a'))", "Missing bytes in input."},
+      {"cmsgpack.unpack_one('a', 2^32)", "Start offset 0 greater than input length 1."},
+      {"(pcall(cmsgpack.unpack, ('a'):rep(1e5)))", "false"},
+  });
+}
+
+TEST_F(MessagePack, ReusesItsBufferEvenAfterAnError) {
+  EXPECT_EQ(run("local s = ('x'):rep(2^19) for i = 1, 20 do s = cmsgpack.unpack(cmsgpack.pack(s)) "
+                "end return #s")
+                .reply.integer,
+            1 << 19);
+  // The stack overflows within the last argument.
+  EXPECT_EQ(run("local t = {('a'):rep(3995):byte(1, -1)} KEYS[1] = KEYS t[#t] = KEYS "
+                "assert(not pcall(cmsgpack.pack, unpack(t))) return cmsgpack.pack(65)")
+                .reply.text,
+            "A");
+}
+
+TEST_F(MessagePack, PaysForEachByteValueAndLevel) {
+  EXPECT_GT(price_of("cmsgpack.pack(v)", "('a'):rep(1e5)"), 45'000U);
+  EXPECT_GT(price_of("cmsgpack.pack(v)", "{('a'):rep(1000):byte(1, -1)}"), 80'000U);
+  EXPECT_GT(price_of("cmsgpack.unpack(v)", "('a'):rep(1000)"), 48'000U);
+  for (const char* fails_deep_down : {
+           R"(('\145'):rep(1001))",
+           R"(('\145'):rep(900) .. '\129\192\1')",
+           R"(('\145'):rep(900) .. '\129' .. cmsgpack.pack(0/0, 1))",
+           R"(('a'):rep(6200) .. ('\145'):rep(999))",
+           R"(('a'):rep(6201) .. ('\145'):rep(999))",
+       }) {
+    EXPECT_GT(price_of("pcall(cmsgpack.unpack, v)", fails_deep_down), 1'500'000U)
+        << fails_deep_down;
+  }
 }
 
 }  // namespace
