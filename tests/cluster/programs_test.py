@@ -133,6 +133,12 @@ class Programs(MessageCase):
     def test_bee_queue(self):
         self.expect_pass("node", "bee_queue.js", self.near, self.far)
 
+    def test_bee_queue_with_10000_due_jobs(self):
+        self.expect_pass("node", "bee_queue_backlog.js", self.near, self.far)
+
+    def test_bull(self):
+        self.expect_pass("node", "bull.js", self.near, self.far)
+
     def test_redis_semaphore(self):
         self.expect_pass("node", "semaphore.js", self.near, self.far)
 
