@@ -18,9 +18,10 @@ COUNTER = "server.permissions: command refused"  # It is exported as state_comma
 REFUSED = "NOPERM this client's key"
 
 # Each command of the gateway needs an example in one of these lists. K stands for a key.
-PROBES = ["exists own:b K", "strlen K", "type K", "watch own:b K"]
+PROBES = ["exists own:b K", "strlen K", "type K", "watch own:b K", "touch own:b K", "memory usage K"]
 READS = ["get K", "mget own:b K", "getany own:b K", "getrange K 0 -1", "ttl K", "pttl K",
-         "expiretime K", "pexpiretime K", "copy K own:b replace"]
+         "expiretime K", "pexpiretime K", "copy K own:b replace",
+         f"eval_ro {RELAY} 1 K get K", f"evalsha_ro {RELAY_SHA} 1 K get K"]
 WRITES = ["set K 1", "setnx K 1", "setex K 900 1", "psetex K 900000 1", "mset own:b 2 K 1",
           "msetnx own:new 1 K 1", "append K 1", "setrange K 0 1", "del own:b K", "unlink own:b K",
           "expire K 900", "pexpire K 900000", "expireat K 1", "pexpireat K 1", "persist K",
@@ -33,7 +34,7 @@ FORBIDDEN = ["flushall", "flushdb async", "publish hidden:news x",
              "publish __keyspace@0__:hidden:a del"]
 FORBIDDEN_AT_GATEWAY = ["subscribe own:news hidden:news", "psubscribe *",
                         "config set notify-keyspace-events K"]
-HARMLESS = ["keys *", "scan 0 count 100000", "dbsize", "time", "pubsub channels",
+HARMLESS = ["keys *", "scan 0 count 100000", "dbsize", "time", "pubsub channels", "randomkey", "wait 0 0",
             f"script exists {RELAY_SHA}", "ping", "echo x", "hello 2", "auth root x", "select 0",
             "client list", "command count", "config get *", "info everything", "acl list", "multi",
             "exec", "multi", "discard", "unwatch", "unsubscribe", "punsubscribe", "reset", "quit"]
@@ -182,6 +183,7 @@ class ConfinedKey(MessageCase):
                 self.assertCountEqual(keys, [(key + end).encode() for key in ("own:b", "shown:a")
                                              for end in ("", *FILL)])
                 self.assertEqual(client.pipeline([[*start, "keys", "hidden:a"]]), [[]])
+                self.assertLessEqual(set(client.pipeline([[*start, "randomkey"]] * 20)), set(keys))
                 cursor, found = None, []
                 while cursor != b"0":
                     (cursor, more), = client.pipeline([[*start, "scan", cursor or "0", "count", "1"]])

@@ -33,6 +33,10 @@ class ByzantineOwnSite(ClusterCase):
             self.assertEqual(self.fact(redis, "steward_servers"), 4)
             wait_for("the gateway notices", lambda: self.fact(redis, "steward_wrong_answers") > 0)
 
+    def test_wait_counts_the_rest_of_a_quorum(self):
+        with self.redis() as redis:
+            self.assertEqual(redis.pipeline([("SET", "a", 1), ("WAIT", 1, 0), ("WAIT", 9, 0)]), [b"OK", 2, 2])
+
     def test_its_gateway_goes_on_without_it(self):
         self.cluster.kill_server(BYZANTINE_SITE, 0)
         self.addCleanup(self.cluster.start_server, BYZANTINE_SITE, 0, [os.environ["LYING_SERVER"]])

@@ -40,6 +40,7 @@ std::multiset<Bytes> entries_of(const ParsedReply& reply, std::size_t width) {
 }
 
 Bytes specified_part(BytesView name, const ParsedReply& reply) {
+  if (name == "memory" && reply.head.starts_with(':')) return "a size";
   if (!is_among(name,
                 {"hgetall", "hkeys", "hvals", "smembers", "sinter", "sunion", "sdiff", "keys"})) {
     return reply.shown();
@@ -129,6 +130,8 @@ void Comparison::compare_reply(const Words& command, Within within) {
   if (!failed && !redis.is_null()) used_.insert(name);
   if (!failed && is_among(name, {"spop", "srandmember", "hrandfield", "zrandmember"})) {
     compare_choice(command, ours, redis);
+  } else if (name == "randomkey" && ours.is_bulk()) {
+    differences_.check(command, ours.text, ":1", ask(Side::kRedis, {"exists", ours.text}).head);
   } else if (!failed && name.ends_with("scan")) {
     differences_.check(command, "all pages", finish_scan(Side::kOurs, command, ours),
                        finish_scan(Side::kRedis, command, redis));

@@ -24,6 +24,7 @@ TEST_F(GatewayTest, RedisCli) {
   EXPECT_NE(cli("client list").find("cmd=client|list"), std::string::npos);
   EXPECT_NE(cli("command docs get").find("Returns the value of a key"), std::string::npos);
   EXPECT_NE(cli("--bigkeys").find("1 strings"), std::string::npos);
+  EXPECT_NE(cli("--memkeys").find("1 strings with 13 bytes"), std::string::npos);
   EXPECT_NE(
       shell("printf 'SET a 1\\r\\nINCR a\\r\\nGET a\\r\\n' | redis-cli -p " + port() + " --pipe")
           .find("errors: 0, replies: 3"),

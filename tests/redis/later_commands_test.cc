@@ -179,6 +179,60 @@ TEST_F(LaterCommands, Scripts) {
   }
 }
 
+TEST_F(LaterCommands, ReadOnlyScripts) {
+  Pair pair;
+  pair.expect_equal("SET key 1\r\n");
+  for (const std::string call :
+       {"call('get', KEYS[1])", "call('incr', KEYS[1])", "pcall('del', 'none')",
+        "pcall('publish', 'a', 'b')", "pcall('getex', KEYS[1])", "pcall('lpop', 'none')",
+        "pcall('set')", "call('touch', KEYS[1])", "call('randomkey')",
+        "pcall('eval_ro', 'return 1', 0)"}) {
+    const std::string source = "return redis." + call;
+    const Bytes by_digest = encode({"EVALSHA_RO", crypto::sha1_hex(source), "1", "key"});
+    pair.expect_equal("SCRIPT FLUSH\r\n" + by_digest + encode({"eval_ro", source, "1", "key"}));
+    pair.expect_equal("MULTI\r\nINCR key\r\n" + by_digest + "INCR key\r\nEXEC\r\n");
+  }
+  pair.expect_equal("EVAL_RO x\r\nEVAL_RO x 1\r\nCOMMAND GETKEYS EVAL_RO x 1 a b\r\n");
+}
+
+TEST_F(LaterCommands, WaitAndInspectionsOfAnEmptyStore) {
+  Pair pair;
+  for (const std::string line :
+       {"RANDOMKEY", "RANDOMKEY a", "TOUCH", "MEMORY", "MEMORY USAGE", "MEMORY USAGE a",
+        "MEMORY USAGE a b", "COMMAND GETKEYS MEMORY USAGE a", "WAIT 0 0", "WAIT 1 1", "WAIT -1 0",
+        "WAIT x 0", "WAIT 0 0.5", "WAIT 0 -1", "WAIT 0"}) {
+    pair.expect_equal(line + "\r\n");
+    pair.expect_equal("MULTI\r\n" + line + "\r\nEXEC\r\n");
+  }
+}
+
+TEST_F(LaterCommands, MessagePack) {
+  Pair pair;
+  const auto compare = [&pair](const std::string& calls, const Bytes& argument = {}) {
+    pair.expect_equal(encode({"eval", "local m = cmsgpack return {" + calls + "}", "0", argument}));
+  };
+  for (int power = -160; power <= 160; ++power) {
+    compare("m.pack(2^ARGV[1], 2^ARGV[1] - 1, -2^ARGV[1], -2^ARGV[1] - 1)", std::to_string(power));
+  }
+  for (const char* calls :
+       {"m.pack(nil, true, false, 0.1, 1/0, -1/0, 5e-324, type, cjson.null)",
+        "m.pack('', ('a'):rep(31), ('a'):rep(32), ('a'):rep(256)), m.pack(('a'):rep(65536)):sub(1, "
+        "9)",
+        "m.pack({}, {1, {2}}, {a = {b = 1}}, {1, nil, 3}, {[0] = 1}, {[2^31] = 1}, {[1.5] = 1})",
+        "m.pack({('a'):rep(16):byte(1, -1)}, rawset(KEYS, 1, KEYS))", "m.pack()", "m.unpack()",
+        "m.unpack('')", "m.unpack_one()", "m.unpack_one('abc', 1)", "m.unpack_one('abc', 3)",
+        "m.unpack_one('abc', 4)", "m.unpack_limit('abc', 2)", "m.unpack_limit('abc', 9, 1)",
+        "m.unpack_limit('abc', -1)", "m._VERSION"}) {
+    compare(calls);
+  }
+  for (int type = 0; type < 256; ++type) {
+    for (const Bytes& rest : {Bytes(), Bytes(40, '\1'), Bytes(40, '\xc0'), Bytes(40, '\xfe'),
+                              Bytes(3, '\0') + "\1abcde"}) {
+      compare("m.pack(pcall(m.unpack_one, ARGV[1]))", static_cast<char>(type) + rest);
+    }
+  }
+}
+
 TEST_F(LaterCommands, TheCacheOfScripts) {
   Pair pair;
   const std::string digest = crypto::sha1_hex("return 7");

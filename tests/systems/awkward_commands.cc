@@ -61,6 +61,17 @@ constexpr auto kExpressions = std::to_array<std::string_view>({
     "redis.pcall('zrangebyscore', KEYS[1], x, y, 'withscores')[2]",
 });
 
+constexpr auto kInspectionForms =
+    std::to_array<std::string_view>({"randomkey", "touch A A", "memory usage A samples N"});
+
+constexpr auto kMessagePackExpressions = std::to_array<std::string_view>({
+    "cmsgpack.pack(x, -y, x / y, x % y, x * 2^63, s)",
+    "cmsgpack.pack({[x] = y, [s] = s, [{}] = 1}, {[y] = 1})",
+    "cmsgpack.unpack(cmsgpack.pack(x, y, math.floor(x)))",
+    "cmsgpack.unpack_limit(s, x, y)",
+    "cmsgpack.unpack_one(string.char(202 + #ARGV[1] % 10) .. s:rep(8))",
+});
+
 // A reply cuts a number down to an integer, so the script also returns all of its digits.
 Bytes script_of(std::string_view expressions) {
   return "local x, y, s = tonumber(ARGV[1]) or 0, tonumber(ARGV[2]) or 1, ARGV[3] local all = {" +
@@ -85,7 +96,11 @@ std::vector<Bytes> AwkwardCommands::next() {
   if (below(1500) == 0) return {"flushall"};
   std::vector<Bytes> words;
   std::string_view form = "1 Z R R B";
-  if (below(4) == 0) {
+  if (rules_.has(Feature::kMessagePack) && below(24) == 0) {
+    words = {"eval", script_of(kMessagePackExpressions.at(below(kMessagePackExpressions.size())))};
+  } else if (rules_.has(Feature::kInspectionCommands) && below(32) == 0) {
+    form = kInspectionForms.at(below(kInspectionForms.size()));
+  } else if (below(4) == 0) {
     words = {"eval", script_of(kExpressions.at(below(kExpressions.size())))};
   } else {
     const auto forms = split(kCommandForms, ',');

@@ -1,6 +1,7 @@
 // An endless sequence of Redis commands and scripts on which builds are likely to differ. They have
 // numbers at the limits of their types, bytes above 127, ties in sorting, and unordered results.
-// The sequence itself is the same in every build. A change to it changes all recorded digests.
+// The sequence itself is the same in every build. That of a released cluster version must not
+// change.
 #pragma once
 
 #include <cstdint>
@@ -8,11 +9,14 @@
 #include <vector>
 
 #include "common/bytes.h"
+#include "common/features.h"
 
 namespace steward::systems {
 
 class AwkwardCommands {
  public:
+  explicit AwkwardCommands(Rules rules) : rules_(rules) {}
+
   // Returns the command's name and then its arguments.
   std::vector<Bytes> next();
 
@@ -24,6 +28,7 @@ class AwkwardCommands {
   Bytes real();
   Bytes argument(std::string_view word);
 
+  Rules rules_;
   std::uint64_t state_ = 1;
 };
 

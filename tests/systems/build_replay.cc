@@ -94,7 +94,7 @@ class Replay {
 std::vector<std::string> summaries() {
   std::vector<std::string> lines;
   for (const Rules rules : portable_versions()) {
-    AwkwardCommands commands;
+    AwkwardCommands commands(rules);
     Replay replay(rules);
     for (int step = 1; step <= kSteps; ++step) {
       replay.step(commands.next());
@@ -141,7 +141,7 @@ std::string in_quotes(BytesView bytes) {
 }
 
 void print_steps(Rules rules) {
-  AwkwardCommands commands;
+  AwkwardCommands commands(rules);
   Replay replay(rules);
   for (int step = 1; step <= kSteps; ++step) {
     const std::vector<Bytes> words = commands.next();
@@ -153,7 +153,7 @@ void print_steps(Rules rules) {
 }
 
 void print_commands() {
-  AwkwardCommands commands;
+  AwkwardCommands commands(Rules::newest());
   for (int step = 1; step <= kSteps; ++step) {
     for (const Bytes& word : commands.next()) fmt::print("{} ", to_hex(word));
     fmt::print("\n");

@@ -6,6 +6,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <map>
+#include <numeric>
 #include <random>
 #include <set>
 
@@ -33,6 +34,16 @@ constexpr Duration kNoDeadline = std::chrono::years(100);
 
 Duration monotonic_time() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
+}
+
+// A quorum of servers in a quorum of sites has each acknowledged write, and those sites may be the
+// smallest ones. As in Redis, the first copy does not count as a replica.
+std::uint32_t write_replicas(const ClusterConfig& config) {
+  std::vector<std::uint32_t> copies;
+  for (const SiteConfig& site : config.sites) copies.push_back(site.quorums().quorum());
+  std::ranges::sort(copies);
+  copies.resize(config.quorums().quorum());
+  return std::accumulate(copies.begin(), copies.end(), 0U) - 1;
 }
 
 ClusterBackendOptions with_chain(ClusterBackendOptions options) {
@@ -454,6 +465,7 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::Impl::facts() c
           {"steward_site", options_.config.sites.at(options_.site).name},
           {"steward_servers", std::to_string(channels_.size())},
           {"steward_servers_connected", std::to_string(connected)},
+          {"steward_write_replicas", std::to_string(write_replicas(options_.config))},
           {"steward_epoch", std::to_string(watch_.chain().current().number)},
           {"steward_sessions", std::to_string(client_.sessions())},
           {"steward_wrong_answers", std::to_string(lies)},

@@ -84,6 +84,21 @@ void run_client_no_evict(const LocalCall& call) {
   kv::set_ok(call.reply);
 }
 
+// Replies are in order, and a write is acknowledged only once it is replicated, so there is nothing
+// left to wait for. The reply is the number that INFO shows.
+void run_wait(const LocalCall& call) {
+  if (!kv::parse_integer(call.command.args(1))) return kv::set_error(call.reply, kv::kNotAnInteger);
+  const auto timeout = kv::parse_integer(call.command.args(2));
+  if (!timeout) return kv::set_error(call.reply, "ERR timeout is not an integer or out of range");
+  if (*timeout < 0) return kv::set_error(call.reply, "ERR timeout is negative");
+  kv::set_integer(call.reply, 0);
+  if (!call.shared.backend_facts) return;
+  for (const auto& [name, value] : call.shared.backend_facts()) {
+    if (name == "steward_write_replicas")
+      kv::set_integer(call.reply, kv::parse_integer(value).value());
+  }
+}
+
 namespace rows {
 
 using namespace kv::row;
@@ -204,6 +219,8 @@ constexpr LocalCommand kLocalCommands[] = {
     subscription({.name = "unsubscribe"}, "Ends subscriptions to channels"),
     local("unwatch", 1, run_unwatch, kOnTransactions, kControlFlags, {Trait::kEndsWatching},
           "2.2.0", "Forgets the watched keys"),
+    local("wait", 3, run_wait, {"generic", kv::Category::kConnection}, {kNoScript}, {}, "3.0.0",
+          "Returns how many replicas have every acknowledged write"),
 };
 
 }  // namespace rows
@@ -253,6 +270,17 @@ std::optional<std::string> unsupported_error(const kv::Command& command,
          "': Steward does not support it";
 }
 
+// A row of the store has the arity of the subcommands that it supports.
+std::string wrong_arity_error(const kv::CommandSpec& spec, const kv::Command& command) {
+  if (spec.subcommands.empty() || command.args_size() < 2) return "ERR " + kv::arity_error(spec);
+  const std::string word = kv::quotable(command.args(1), 64);
+  if (!kv::has_word(spec.subcommands, lower_case(word))) {
+    return "ERR unknown subcommand '" + word + "': Steward does not support it";
+  }
+  return "ERR wrong number of arguments for '" + std::string(spec.name) + "|" + lower_case(word) +
+         "' command";
+}
+
 }  // namespace
 
 std::span<const LocalCommand> local_commands() { return kLocalCommands; }
@@ -270,7 +298,7 @@ std::optional<std::string> check_command(CommandRow row, const kv::Command& comm
     if (container == nullptr) return "ERR " + kv::unknown_command_error(command);
     return unknown_subcommand_error(*container, command.args(1));
   }
-  if (!row.spec->accepts(command.args_size())) return "ERR " + kv::arity_error(*row.spec);
+  if (!row.spec->accepts(command.args_size())) return wrong_arity_error(*row.spec, command);
   if (row.local != nullptr) return std::nullopt;
   if (auto error = row.spec->runs_script() ? check_script_arguments(command) : std::nullopt)
     return error;

@@ -28,8 +28,10 @@ std::span<const CommandSpec> commands() {
 }
 
 const CommandSpec* find_command(std::string_view name) {
-  // Names are letters only, whose cases differ in one bit.
-  const auto same = [](char given, char lower) { return (given | 0x20) == lower; };
+  // Names consist of underscores and of letters, whose cases differ in one bit.
+  const auto same = [](char given, char lower) {
+    return (given | 0x20) == lower || given == lower;
+  };
   const auto slot_of = [](std::string_view text) {
     return 32 * (text.size() % 16) + (text.empty() ? 0 : static_cast<std::uint8_t>(text[0]) % 32U);
   };

@@ -1,4 +1,4 @@
-// These commands count, find, watch, move, copy and delete keys, whatever their values are.
+// These commands count, find, measure, watch, move, copy and delete keys of any type.
 
 #include <algorithm>
 #include <bit>
@@ -6,7 +6,10 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "common/probe.h"
+#include "common/split_mix.h"
 #include "service/commands/collection_call.h"
 #include "service/commands/command_groups.h"
 #include "service/commands/storing.h"
@@ -148,7 +151,67 @@ void run_flushall(Keyspace& map, const Call& call, Value& reply) {
   set_ok(reply);
 }
 
-// --- SCAN and KEYS search for the keys that match a pattern.
+// --- MEMORY USAGE
+
+// The estimate follows from the members alone. The shape of their tree also depends on overwritten
+// updates, so a script that saw it could have another result when the history is executed again.
+std::uint64_t estimated_bytes(KeyType type, const Member& member, std::uint64_t name_bytes) {
+  // These are the lengths, cursors and scores that a collection stores beside a member.
+  constexpr std::uint64_t kBesideElement = 2;
+  constexpr std::uint64_t kBesideName = 8;
+  constexpr std::uint64_t kBesideScoredName = 27;
+  if (type == KeyType::kList) return kBesideElement + member.value_length();
+  if (type == KeyType::kSortedSet) return kBesideScoredName + 2 * name_bytes;
+  return kBesideName + name_bytes + member.value_length();
+}
+
+// Returns how many members to sample. An error is in `reply`.
+std::uint64_t parse_samples(const Command& command, Value& reply) {
+  constexpr std::uint64_t kMostSamples = 1024;
+  std::uint64_t samples = 5;
+  for (int i = 3; i < command.args_size() && !reply.has_error(); i += 2) {
+    if (lower_case(command.args(i)) != "samples" || i + 1 == command.args_size()) {
+      set_error(reply, kSyntaxError);
+    } else if (const auto count = parse_integer(command.args(i + 1)); count && *count >= 0) {
+      samples = static_cast<std::uint64_t>(*count);
+    } else {
+      set_error(reply, count ? kSyntaxError : kNotAnInteger);
+    }
+  }
+  return samples == 0 ? kMostSamples : std::min(samples, kMostSamples);
+}
+
+// The samples are evenly spaced. A long name has to be read whole, so those end the sampling early.
+void run_collection_usage(CollectionCall& call, Value& reply) {
+  constexpr std::uint64_t kMostNameBytes = 1 << 20;
+  const Collection& collection = call.open(2, call.type_of(2).value());
+  const std::uint64_t size = collection.size();
+  const std::uint64_t wanted = std::min(size, parse_samples(call.command(), reply));
+  std::uint64_t taken = 0;
+  std::uint64_t bytes = 0;
+  for (std::uint64_t read = 0; taken < wanted && read < kMostNameBytes && call.goes_on(); ++taken) {
+    const Member member = collection.at((2 * taken + 1) * size / (2 * wanted));
+    const std::uint64_t name_bytes = collection.type() == KeyType::kList ? 0 : member.name().size();
+    read += name_bytes;
+    bytes += estimated_bytes(collection.type(), member, name_bytes);
+  }
+  if (taken > 0) set_count(reply, call.text(2).size() + bytes * size / taken);
+}
+
+void run_memory(const Keyspace& map, const Call& call, Value& reply) {
+  if (lower_case(call.command.args(1)) != "usage") {
+    return set_error(reply, "ERR unknown subcommand '" + quotable(call.command.args(1), 128) +
+                                "': Steward supports only MEMORY USAGE");
+  }
+  parse_samples(call.command, reply);
+  if (reply.has_error()) return;
+  const Bytes& key = call.command.args(2);
+  if (map.is_collection(key)) return CollectionCall::read(run_collection_usage, map, call, reply);
+  const auto length = map.length(key);
+  length ? set_count(reply, key.size() + *length) : set_null(reply);
+}
+
+// --- SCAN, KEYS and RANDOMKEY search among the keys that the rules let a client read.
 
 // If a rule hides keys, one SCAN pays for so many, and covers the positions that hold at most half
 // as many on average. Neither its cursor nor its cost then tells where a hidden key lies, and so
@@ -230,12 +293,17 @@ std::optional<std::uint64_t> position_of(const Keyspace& map, std::uint64_t curs
   return (cursor - Keyspace::kBuckets) << kCursorShift;
 }
 
-// Returns the cursor at which it ends at the latest, or 0.
-std::uint64_t end_of_filtered_scan(const Keyspace& map, const Search& search, std::uint64_t from) {
+// Returns how many positions a search may cover, or 0 if it may cover all.
+std::uint64_t span_of_filtered_scan(const Keyspace& map, const Search& search) {
   if (!search.hides_keys() || map.size() <= kKeysOfFilteredScan) return 0;
   // Servers that are a few writes apart have to give the same answer.
-  const std::uint64_t span = UINT64_MAX / std::bit_ceil(map.size()) * (kKeysOfFilteredScan / 2);
-  if (span > UINT64_MAX - from) return 0;
+  return UINT64_MAX / std::bit_ceil(map.size()) * (kKeysOfFilteredScan / 2);
+}
+
+// Returns the cursor at which it ends at the latest, or 0.
+std::uint64_t end_of_filtered_scan(const Keyspace& map, const Search& search, std::uint64_t from) {
+  const std::uint64_t span = span_of_filtered_scan(map, search);
+  if (span == 0 || span > UINT64_MAX - from) return 0;
   if (map.unmoved_bytes() == 0) return cursor_at(from + span);
   // A bucket is visited whole.
   const std::uint64_t bucket = ((from + span) >> Keyspace::kBucketShift) + 1;
@@ -325,6 +393,36 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
   if (is_too_long()) call.meet(Limit::kSearchTooLong, reply);
 }
 
+// It chooses among several keys after a random position, because the first one alone would be as
+// likely as the gap before it is wide. It has the limits and the price of one filtered SCAN.
+void run_randomkey(const Keyspace& map, const Call& call, Value& reply) {
+  constexpr std::size_t kCandidates = 16;
+  std::uint64_t random = mix(call.setting.client_time) + call.ordinal;
+  std::uint64_t start = split_mix(random);
+  // A bucket is visited whole.
+  if (map.unmoved_bytes() > 0) start = start >> Keyspace::kBucketShift << Keyspace::kBucketShift;
+  Search search(map, "*", call);
+  const std::uint64_t span = span_of_filtered_scan(map, search);
+  std::vector<Bytes> found;
+  std::uint64_t visited = 0;
+  bool goes_on = true;
+  const auto visit = [&](RecordKey key) {
+    goes_on = found.size() < kCandidates && ++visited <= kKeysOfFilteredScan &&
+              (span == 0 || key.position - start < span) && !search.has_checked_enough(key.name);
+    if (goes_on && search.may_see(key.name) && search.finds(key.name)) found.emplace_back(key.name);
+    return goes_on;
+  };
+  map.scan(start, visit);
+  if (goes_on) map.scan(0, [&](RecordKey key) { return key.position < start && visit(key); });
+  search.charge_for_checks(std::min(map.size(), kKeysOfFilteredScan), Bytes(kUsualKeyBytes, 0));
+  if (search.hides_keys()) probe<"random key is drawn under a rule that hides keys">();
+  if (!found.empty()) return reply.set_bulk(std::move(found[split_mix(random) % found.size()]));
+  if (goes_on) return set_null(reply);
+  // A null would say that there is no key at all.
+  set_error(reply,
+            "ERR RANDOMKEY has found only expired or forbidden keys: try again, or use SCAN");
+}
+
 }  // namespace
 
 namespace row {
@@ -333,6 +431,7 @@ constexpr Subject kOnWholeStore = kOnServer + Category::kKeyspace + Category::kD
 // COMMAND shows both keys of COPY and RENAME as one range.
 constexpr Use kCopiesFrom{Effect::kReads, {.read = true}, kReadsAndUpdates.shown};
 constexpr Use kCopiesTo{Effect::kUpdates, {.write = true}, kReadsAndUpdates.shown};
+constexpr Keys kKeyAfterSubcommand{Target::kKeys, 2, 2, 1, 0, kInspects, kInspects};
 
 // clang-format off
 constexpr CommandSpec kKeyCommands[] = {
@@ -358,6 +457,13 @@ constexpr CommandSpec kKeyCommands[] = {
    on(Target::kAllKeys), kLongReply, Work::kSearchOfAllKeys, kNoEvent,
    {"1.0.0", "O(N) in the number of keys", "Returns every key that matches a pattern"},
    {.refine = refine_keys}},
+  {"memory", -3, run_memory, Feature::kInspectionCommands, kOnServer, {kReadOnly},
+   kKeyAfterSubcommand, kShortReply, Work::kMetered, kNoEvent,
+   {"4.0.0", "O(M log N) for M samples", "Estimates how many bytes a key and its value take"},
+   {.subcommands = "usage"}},
+  {"randomkey", 1, run_randomkey, Feature::kInspectionCommands, kOnKeys, {kReadOnly},
+   on(Target::kAllKeys), kLongReply, Work::kSearchOfSomeKeys, kNoEvent,
+   {"1.0.0", "O(log N)", "Returns a random key"}},
   {"rename", 3, run_rename<IfPresent::kReplace>, Feature::kMoreKeyCommands, kOnKeys, {kWrite},
    two_keys(kReadsAndUpdates, kCopiesTo), kShortReply, Work::kMetered, kRenameEvents,
    {"1.0.0", "O(N) in the length of the value", "Renames a key"}},
@@ -369,6 +475,9 @@ constexpr CommandSpec kKeyCommands[] = {
    on(Target::kAllKeys), kLongReply, Work::kSearchOfSomeKeys, kNoEvent,
    {"2.8.0", "O(N) for a whole iteration", "Returns the keys, a part with each call"},
    {.refine = refine_scan}},
+  {"touch", -2, run_exists, Feature::kInspectionCommands, kOnKeys, {kReadOnly, kFast},
+   many_keys(kInspects), kShortReply, Work::kPlain, kNoEvent,
+   {"3.2.1", "O(M log N) for M keys", "Counts keys like EXISTS, because they have no access time"}},
   {"type", 2, run_type, kInEveryVersion, kOnKeys, {kReadOnly, kFast},
    one_key(kInspects), kShortReply, Work::kPlain, kNoEvent,
    {"1.0.0", "O(log N)", "Returns the type of a value, or none"}},

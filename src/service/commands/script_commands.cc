@@ -1,4 +1,4 @@
-// EVAL, EVALSHA and SCRIPT: they connect the interpreter to the keys
+// EVAL, EVALSHA, their read-only forms and SCRIPT: they connect the interpreter to the keys
 // (docs/protocols/time-and-scripts.md).
 
 #include <algorithm>
@@ -103,8 +103,11 @@ void from_script(Reply& reply, Value& value) {
 class ScriptCommands {
  public:
   // A replayed script cannot wait, so it goes by agreed time alone.
-  ScriptCommands(Keyspace& map, const Setting& setting) : map_(map), setting_(setting) {
-    if (setting.is_replay) setting_.own_time = 0;
+  ScriptCommands(Keyspace& map, const Call& eval)
+      : map_(map),
+        setting_(eval.setting),
+        is_read_only_(eval.checked.spec().flags.has(Flag::kReadOnly)) {
+    if (setting_.is_replay) setting_.own_time = 0;
   }
 
   Reply run(std::vector<Bytes> words, std::uint64_t& work) {
@@ -115,6 +118,10 @@ class ScriptCommands {
     if (auto refusal = setting_.permit.check(checked)) {
       refusal->set_in_script(true);
       return ended_by_limit(setting_.refusals->add(*refusal));
+    }
+    if (is_read_only_ && checked.writes()) {
+      probe<"read-only script is refused a write">();
+      return {Reply::Kind::kError, "ERR Write commands are not allowed from read-only scripts."};
     }
     const auto left = std::max<std::int64_t>(script::hooks::host.work_left, 0);
     const Call call{.checked = checked,
@@ -195,6 +202,7 @@ class ScriptCommands {
 
   Keyspace& map_;
   Setting setting_;
+  bool is_read_only_;
   std::set<Bytes> writes_;
   bool writes_all_ = false;
   std::uint64_t executed_ = 0;
@@ -228,7 +236,7 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   const std::uint64_t changes = map.changes();
   Publisher* const publisher = call.setting.publisher;
   const std::size_t messages = publisher == nullptr ? 0 : publisher->size();
-  ScriptCommands commands(map, call.setting);
+  ScriptCommands commands(map, call);
   script::Outcome outcome = call.setting.scripts->interpreter().run(
       call.setting.rules, source, std::span(words).first(keys), std::span(words).subspan(keys),
       [&commands](std::vector<Bytes> command, std::uint64_t& work) {
@@ -324,6 +332,13 @@ void run_script(Keyspace& /*map*/, const Call& call, Value& reply) {
 namespace row {
 
 constexpr Keys kDeclaredKeys = keys_counted_at(2, kReadsAndUpdates, Target::kKeysOfScript);
+constexpr Keys kDeclaredReads = keys_counted_at(2, kReads, Target::kKeysOfScript);
+
+// In Redis, this flag does not put a script into @read, so it is added after the categories.
+constexpr CommandSpec read_only(CommandSpec spec) {
+  spec.flags.add(kReadOnly);
+  return spec;
+}
 
 // clang-format off
 constexpr CommandSpec kScriptCommands[] = {
@@ -336,6 +351,14 @@ constexpr CommandSpec kScriptCommands[] = {
    kNoEvent,
    {"2.6.0", "Depends on the script", "Runs a Lua script that is named by its digest"},
    {.rewrite_for_history = spell_out_script}},
+  read_only({"eval_ro", -3, run_eval<ScriptBy::kSource>, Feature::kInspectionCommands, kOnScripts,
+   {kNoScript, kStale, kSkipMonitor, kNoMandatoryKeys}, kDeclaredReads, kLongReply, Work::kMetered,
+   kNoEvent,
+   {"7.0.0", "Depends on the script", "Runs a Lua script that may only read"}}),
+  read_only({"evalsha_ro", -3, run_eval<ScriptBy::kDigest>, Feature::kInspectionCommands,
+   kOnScripts, {kNoScript, kStale, kSkipMonitor, kNoMandatoryKeys}, kDeclaredReads, kLongReply,
+   Work::kMetered, kNoEvent,
+   {"7.0.0", "Depends on the script", "Runs a Lua script by its digest, and lets it only read"}}),
   {"script", -2, run_script, Feature::kScripts, kOnScripts, {kNoScript},
    on(Target::kNoData), reply_per_argument(384), Work::kMetered, kNoEvent,
    {"2.6.0", "Depends on the script", "Loads scripts, looks for them, or forgets them"},

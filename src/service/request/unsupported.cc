@@ -5,6 +5,8 @@
 namespace steward::kv {
 namespace {
 
+// The errors of scripts depend on this list in every cluster version, so a command stays in it when
+// it gains a row.
 constexpr std::string_view kUnsupportedNames =
     " acl asking bgrewriteaof bgsave bitcount bitfield bitfield_ro bitop bitpos blmove blmpop"
     " blpop brpop brpoplpush bzmpop bzpopmax bzpopmin cluster debug dump eval_ro evalsha_ro"

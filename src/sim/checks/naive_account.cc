@@ -37,7 +37,8 @@ std::optional<kv::Request> as_plain(BytesView payload) {
 std::set<Bytes> keys_of(const kv::Request& request, const std::set<Bytes>& names) {
   std::set<Bytes> keys;
   for (const kv::Command& command : request.commands()) {
-    if (names.contains(command.args(0))) keys.insert(command.args(1));
+    if (names.contains(command.args(0)))
+      keys.insert(command.args(command.args(0) == "MEMORY" ? 2 : 1));
   }
   return keys;
 }
@@ -262,7 +263,8 @@ NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
   const kv::Request permitted =
       model_ == nullptr ? request : model_->permitted_part(author.client, request);
   Effect effect{run_in_store(author, request.SerializeAsString()),
-                keys_of(permitted, {"GET", "EXISTS", "exists", "INCR", "GETDEL", "DELIFEQ"}),
+                keys_of(permitted, {"GET", "EXISTS", "exists", "TOUCH", "MEMORY", "INCR", "GETDEL",
+                                    "DELIFEQ"}),
                 {}};
   // WATCH tells a user nothing. Its keys are read by the transaction whose fate they decide.
   for (const Bytes& watch : request.watches()) effect.reads.emplace(kv::Watch::decode(watch).key);

@@ -14,13 +14,14 @@ bool rule_grants(const std::set<Bytes>& rule, BytesView sign, BytesView name) {
 
 bool rule_allows(const std::set<Bytes>& rule, const CommandWords& command) {
   const Bytes& name = command[0];
-  const Bytes& object = command[1];
   if (rule.contains("-" + name)) return false;
-  if (name == "EVAL") return true;
+  if (name.starts_with("EVAL") || name == "RANDOMKEY") return true;
+  const Bytes& object = command[name == "MEMORY" ? 2 : 1];
   if (name == "NOTIFYEVENTS") return rule.contains("~*");
   if (name == "PUBLISH" && object.starts_with("__key") && !rule.contains("~*")) return false;
   if (name == "PUBLISH" || name.ends_with("SUBSCRIBE")) return rule_grants(rule, "&", object);
   if (rule_grants(rule, "~", object)) return true;
+  if ((name == "TOUCH" || name == "MEMORY") && rule_grants(rule, "%R~", object)) return true;
   return name != "GETDEL" && rule_grants(rule, name == "GET" ? "%R~" : "%W~", object);
 }
 

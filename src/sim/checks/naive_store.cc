@@ -18,7 +18,7 @@ CommandWords words_in(const kv::Command& command) {
 
 // These are the commands of a script, or else the command itself.
 std::vector<CommandWords> steps_in(const kv::Command& command) {
-  if (command.args(0) != "EVAL") return {words_in(command)};
+  if (!command.args(0).starts_with("EVAL")) return {words_in(command)};
   std::vector<CommandWords> steps;
   for (int i = 3; i < command.args_size() && command.args(i) != "EXCEED"; ++i) {
     std::istringstream line(command.args(i));
@@ -26,6 +26,8 @@ std::vector<CommandWords> steps_in(const kv::Command& command) {
   }
   return steps;
 }
+
+bool is_inspection(const CommandWords& step) { return step[0] == "TOUCH" || step[0] == "MEMORY"; }
 
 bool is_guarded_search(const kv::Request& request) {
   if (request.commands_size() != 1) return false;
@@ -136,16 +138,29 @@ void NaiveStore::check_command(const Asker& asker, const kv::Command& command,
     violation("permissions: a permitted " + what + " is refused");
   }
   if (reply.has_error()) return;
+  Bytes actual = reply.bulk();
+  if (command.args(0) == "RANDOMKEY") {
+    const bool is_missing = actual.starts_with('@') && perform({"TOUCH", actual}) == "0";
+    if (reply.has_bulk() && (is_missing || !versions_.back().lets_read(asker, actual))) {
+      violation("permissions: " + what + " returns the forbidden or missing key " + actual);
+    }
+    return;
+  }
+  const std::vector<CommandWords> steps = steps_in(command);
+  if (is_inspection(steps.back()) && reply.has_integer()) actual = std::to_string(reply.integer());
   Bytes value;
-  for (const CommandWords& step : steps_in(command)) value = perform(step);
-  if (reply.bulk() != value) {
-    violation("permissions: " + what + " returns '" + reply.bulk() + "' and not '" + value + "'");
+  for (const CommandWords& step : steps) {
+    const bool may_run = command.args(0) != "EVAL_RO" || step[0] == "GET" || is_inspection(step);
+    value = may_run ? perform(step) : "an error";
+  }
+  if (actual != value) {
+    violation("permissions: " + what + " returns '" + actual + "' and not '" + value + "'");
   }
 }
 
 Bytes NaiveStore::perform(const CommandWords& command) {
   const Bytes& name = command[0];
-  const Bytes& key = command[1];
+  const Bytes& key = command[name == "MEMORY" ? 2 : 1];
   const bool is_over = entries_.contains(key) && entries_.at(key).deadline.value_or(now_) < now_;
   if (name == "NOTIFYEVENTS") {
     classes_ = command[1];
@@ -159,8 +174,11 @@ Bytes NaiveStore::perform(const CommandWords& command) {
     if (name == "SET") return {};
     entries_[key].deadline = std::max(now_, client_time_) + std::stoull(command[2]);
     notify(key, 'g', "expire");
+  } else if (name == "TOUCH") {
+    return entries_.contains(key) && !is_over ? "1" : "0";
   } else if (entries_.contains(key) && !is_over) {
     Bytes value = entries_.at(key).value;
+    if (name == "MEMORY") return std::to_string(key.size() + value.size());
     if (name == "GETDEL") remove(key, 'g', "del");
     return value;
   }

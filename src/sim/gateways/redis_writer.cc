@@ -106,6 +106,7 @@ Bytes RedisWriter::own_key(const char* kind) const {
 CommandWords RedisWriter::draw_command() {
   Bytes text = fmt::format("{} says {}", name(), ++nonce_);
   const std::uint64_t choice = random().below(10);
+  if (choice == 0 && nonce_ % 4 == 0) return {"WAIT", "1", "0"};
   if (choice == 0) return {"ECHO", text};
   if (choice < 3) return {"INCR", own_key("count")};
   if (choice < 8) return {"GET", own_key(choice < 5 ? "count" : "text")};
@@ -217,6 +218,8 @@ void RedisWriter::check(const CommandWords& command, const kv::Value& reply) {
   bool is_right = false;
   if (command[0] == "ECHO") {
     is_right = reply.bulk() == command[1];
+  } else if (command[0] == "WAIT") {
+    is_right = reply.has_integer();
   } else if (command[0] == "SET") {
     is_right = reply.simple() == "OK" && !own_.unconfirmed_texts.extract(command[2]).empty();
     own_.text = command[2];

@@ -53,6 +53,18 @@ void draw_words(Random& random, kv::RuleEdit& edit) {
   edit.add_words("#" + Bytes(kv::kPasswordHashPrefix) + salt + "$" + Bytes(kDigitsOfHash, 'h'));
 }
 
+bool can_inspect(const MessageSite& site) {
+  return site.env.checker.rules().has(Feature::kInspectionCommands);
+}
+
+kv::Request draw_randomkey(Random& random) {
+  kv::Request request;
+  request.set_login(draw_login(random).SerializeAsString());
+  request.set_client_time_ms(random.below(1'000'000));  // It varies the choice.
+  append_words({"RANDOMKEY"}, request);
+  return request;
+}
+
 }  // namespace
 
 kv::Login draw_login(Random& random) {
@@ -97,13 +109,20 @@ void ConfinedWriter::act() {
       random_.below(2) == 0) {
     return search_as_old_sender();
   }
+  if (choice == 3 && can_inspect(site_) && random_.below(2) == 0) {
+    // It is not tracked, because the model of the graph knows no reads of all keys.
+    return site_.clients.order(draw_randomkey(random_).SerializeAsString(),
+                               [this](const client::Completion& /*done*/) { pause(); });
+  }
   submit(choice == 1 ? draw_rule_change() : draw_commands());
 }
 
 CommandWords ConfinedWriter::draw_command() {
   const Bytes key = any_guarded_key(random_);
   const Bytes value = std::to_string(random_.below(1'000'000'000));
-  const std::uint64_t choice = random_.below(16);
+  const std::uint64_t choice = random_.below(can_inspect(site_) ? 18 : 16);
+  if (choice == 16) return {"TOUCH", key};
+  if (choice == 17) return {"MEMORY", "USAGE", key};
   if (choice < 3) return {"SET", key, value};
   if (choice < 6) return {"PSETEX", key, std::to_string(1 + random_.below(500)), value};
   if (choice < 8) return {"GET", key};
@@ -113,6 +132,10 @@ CommandWords ConfinedWriter::draw_command() {
 
 CommandWords ConfinedWriter::draw_script() {
   CommandWords script{"EVAL", NaiveStore::kScript, "0"};
+  if (can_inspect(site_) && random_.below(4) == 0) script[0] = "EVAL_RO";
+  if (site_.env.checker.rules().has(Feature::kMessagePack) && random_.below(2) == 0) {
+    script[1].insert(0, "local ARGV=cmsgpack.unpack(cmsgpack.pack(ARGV)) ");
+  }
   for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
     Bytes& line = script.emplace_back();
     for (const Bytes& word : draw_command()) line += word + " ";
