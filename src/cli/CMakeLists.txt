@@ -2,6 +2,7 @@ add_library(steward_verbs OBJECT
   client/operator_client.cc client/presentable.cc client/renumbered_status.cc client/site_client.cc
   client/store_order.cc client/witnesses.cc cluster/backup.cc cluster/cut.cc cluster/gateway.cc
   cluster/gateway_monitor.cc cluster/gone.cc cluster/init.cc cluster/maxmemory.cc
+  cluster/budget.cc
   cluster/new_cluster.cc cluster/ready.cc cluster/rules.cc cluster/scripts.cc cluster/server.cc
   cluster/stopped_cluster.cc cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc
   graph/advisory_columns.cc graph/advisory_prose.cc

@@ -24,6 +24,7 @@ void add_gone(process::Verb app, int& exit_code);
 void add_cut(process::Verb app, int& exit_code);
 void add_rules(process::Verb app, int& exit_code);
 void add_maxmemory(process::Verb app, int& exit_code);
+void add_budget(process::Verb app, int& exit_code);
 void add_notifications(process::Verb app, int& exit_code);
 void add_scripts(process::Verb app, int& exit_code);
 void add_acl(process::Verb app, int& exit_code);

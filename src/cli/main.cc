@@ -31,7 +31,7 @@ std::map<std::string, std::string> labels() {
       {"backup", "Save the cluster's data"},        {"restore", "Restore a snapshot"},
       {"verify", "Check a data directory"},         {"sim", "Simulate a cluster"},
       {"measure", "Simulate its performance"},      {"graph", "Trace a compromise"},
-      {"events", "Set keyspace notifications"},
+      {"events", "Set keyspace notifications"},     {"budget", "Allow larger commands"},
   };
 }
 
@@ -60,6 +60,7 @@ int main(int argc, char** argv) {
     steward::cli::add_cut(program, exit_code);
     steward::cli::add_rules(program, exit_code);
     steward::cli::add_maxmemory(program, exit_code);
+    steward::cli::add_budget(program, exit_code);
     steward::cli::add_notifications(program, exit_code);
     steward::cli::add_scripts(program, exit_code);
     steward::cli::add_acl(program, exit_code);

@@ -189,5 +189,40 @@ TEST_F(LaterCommands, AScriptThatMeetsMaxmemoryIsUndoneAndLeavesNoUpdate) {
   EXPECT_EQ(overview().updates(), 0U);
 }
 
+TEST_F(LaterCommands, RegenerationUsesTheWorkFactorOfEachUpdate) {
+  const auto set_factor = [this](std::uint32_t factor) {
+    kv::Request request;
+    request.set_work_factor(factor);
+    order_store(request);
+  };
+  const std::vector<Bytes> heavy = {"EVAL", "for i=1,6e6 do end redis.call('incr', 'n')", "0"};
+  run(ann_, heavy);
+  EXPECT_EQ(read(bob_, "n"), "nil");
+  set_factor(4);
+  run(ann_, heavy);
+  set_factor(1);
+  run(eve_, {"SET", "n", "bad"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  adopt_clean_state();
+  EXPECT_EQ(read(bob_, "n"), "1");
+}
+
+// The history omits the first script, which writes nothing.
+TEST_F(LaterCommands, RegenerationRepeatsRandomChoices) {
+  run(ann_, {"EVAL", "for i=1,500 do redis.call('sadd', 's', i) end", "0"});
+  kv::Request request =
+      kv::request_of_words({{"EVAL", "return 1", "0"},
+                            {"EVAL", "redis.call('set', 'chosen', redis.call('spop', 's'))", "0"},
+                            {"SPOP", "s"}},
+                           time_);
+  request.set_random_seed(12345);
+  apply(ann_.key, Provenance().request(request.SerializeAsString(), true));
+  const Bytes chosen = read(ann_, "chosen");
+  run(eve_, {"SET", "chosen", "bad"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  adopt_clean_state();
+  EXPECT_EQ(read(bob_, "chosen"), chosen);
+}
+
 }  // namespace
 }  // namespace steward::audit

@@ -33,6 +33,8 @@ struct Setting {
   const Broker* broker = nullptr;
   Publisher* publisher = nullptr;                         // only in an update that is not a replay
   std::span<const std::uint64_t> earlier_receivers = {};  // A replay's PUBLISH returns these.
+  std::span<const std::uint32_t> earlier_positions = {};  // A replay's commands once had these.
+  std::uint32_t work_factor = 1;
 };
 
 // One command to run and the bytes its reply may have. A handler whose reply could grow without

@@ -7,6 +7,7 @@
 #include "service/data/keyspace.h"
 #include "service/request/blocking.h"
 #include "service/request/reply.h"
+#include "service/request/request_limits.h"
 #include "service/request/scores.h"
 #include "service/request/words.h"
 
@@ -28,7 +29,8 @@ bool is_allowed_descents(const CommandSpec& spec) {
 
 Draft::Work most_work_of(const Call& call) {
   const std::uint64_t budget = call.collection_budget;
-  return {budget, call.is_in_script ? kAllowedPerPaidUnit * budget : kMaxAllowedWork};
+  return {budget, call.is_in_script ? kAllowedPerPaidUnit * budget
+                                    : kMaxAllowedWork * call.setting.work_factor};
 }
 
 }  // namespace
@@ -52,6 +54,7 @@ void CollectionCall::write(CollectionHandler handler, Keyspace& map, const Call&
   handler(running, reply);
   if (!running.finish(reply) || running.changes_.empty()) return;
   if (reply.ByteSizeLong() > call.reply_budget) return;
+  running.sweep();
   running.has_room() ? running.commit(map) : call.meet(Limit::kOutOfMemory, reply);
 }
 
@@ -70,6 +73,15 @@ bool CollectionCall::is_repeated(const Change& change) const {
   return &change != &changes_.front() && change.open == changes_.front().open;
 }
 
+// A write sweeps for as long as it has worked itself, so no client can make stale names faster than
+// they are removed. It pays only for a large excess, which very long names can cause.
+void CollectionCall::sweep() {
+  const std::uint64_t own = draft_.work().total();
+  changes_.front().open->collection.sweep(own);
+  const std::uint64_t swept = draft_.work().total() - own;
+  call_.work += swept - std::min(swept, 2 * own);
+}
+
 bool CollectionCall::has_room() const {
   if (map_.memory().limit == 0) return true;
   if (!spec_.flags.has(Flag::kDenyOom) && !spec_.moves()) return true;
@@ -82,7 +94,9 @@ bool CollectionCall::has_room() const {
   }
   if (added <= 0 || map_.has_room(static_cast<std::uint64_t>(added))) return true;
   const auto [used, limit] = map_.memory();
-  return used + static_cast<std::uint64_t>(added) - limit <= call_.memory_reserve;
+  const bool drains = spec_.moves() && rules().has(Feature::kDrainableStore);
+  const std::uint64_t reserve = drains ? kReserveForMoves : call_.memory_reserve;
+  return used + static_cast<std::uint64_t>(added) - limit <= reserve;
 }
 
 void CollectionCall::commit(Keyspace& map) const {
@@ -100,6 +114,9 @@ void CollectionCall::commit(Keyspace& map) const {
     }
     if (!change.event.empty()) map.announce(change.key, now.type(), change.event);
     if (now.empty()) map.erase(change.key, old_nodes);
+    if (now.size() < change.open->stored_members && rules().has(Feature::kDrainableStore)) {
+      map.grant_reserve(kReserveForWorkers);
+    }
   }
 }
 
@@ -210,7 +227,7 @@ Collection& CollectionCall::replace(int position, KeyType type) {
   const BytesView key = text(position);
   const auto length = map_.length(key);
   replacement_.emplace(
-      OpenKey{{draft_, map_.hash_key(), type, {}}, length ? key.size() + *length : 0, true});
+      OpenKey{{draft_, map_.hash_key(), type, ""}, length ? key.size() + *length : 0, true});
   return replacement_->collection;
 }
 

@@ -27,6 +27,7 @@ class CollectionCall {
 
   const CommandSpec& spec() const { return spec_; }
   const Command& command() const { return call_.command; }
+  Rules rules() const { return call_.setting.rules; }
 
   void fail(std::string_view error);
   void fail(Limit limit);
@@ -75,16 +76,18 @@ class CollectionCall {
     Collection collection;
     std::size_t stored_bytes = 0;  // of its name and value, or 0 if it is missing
     bool is_replacement = false;
+    std::uint64_t stored_members = collection.size();
   };
   struct Change {
     BytesView key;
-    const OpenKey* open = nullptr;
+    OpenKey* open = nullptr;
     std::string_view event;
   };
 
   CollectionCall(const Keyspace& map, const Call& call);
   bool finish(Value& reply);
   bool is_repeated(const Change& change) const;
+  void sweep();
   bool has_room() const;
   void commit(Keyspace& map) const;
 

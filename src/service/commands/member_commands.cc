@@ -21,6 +21,8 @@ namespace {
 // Redis returns a small collection in one call, whatever COUNT says.
 constexpr std::uint64_t kScannedAtOnce = 128;
 constexpr std::uint64_t kMostScanned = 4096;
+// Each name costs a further descent while some are stale.
+constexpr std::uint64_t kMostScannedAmongStale = 1024;
 
 void tell_length(CollectionCall& /*call*/, const std::optional<Member>& member, Value& part) {
   set_count(part, member ? member->value_length() : 0);
@@ -78,17 +80,20 @@ std::uint64_t scan_members(CollectionCall& call, const Collection& collection, s
   call.charge(Draft::kPricePerStep * options.pattern.size());
   Glob glob(options.pattern);
   std::uint64_t seen = 0;
+  std::uint64_t checked = 0;
   std::uint64_t bytes = 0;
   std::uint64_t next = 0;
   collection.scan(cursor, [&](const Member& member) {
     if (std::exchange(cursor, member.cursor()) != member.cursor() &&
-        (seen >= wanted || bytes >= kScanBytes)) {
+        (seen >= wanted || checked >= kMostScannedAmongStale || bytes >= kScanBytes)) {
       next = cursor;
       return false;
     }
     const BytesView name = member.name();
-    ++seen;
     bytes += name.size() + member.value_length();
+    if (collection.has_stale_names()) ++checked;
+    if (collection.is_stale(member)) return true;
+    ++seen;
     call.charge((2 + options.pattern.size() / 64) * name.size());
     if (options.pattern != "*" && !glob.matches(name)) return true;
     call.set_bulk(*out.add_values(), name);

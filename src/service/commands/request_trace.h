@@ -43,6 +43,7 @@ struct RequestTrace {
   UnixMs sender_time = 0;            // as in Setting
   std::vector<Receivers> receivers;  // of each PUBLISH
   Permit permit;
+  std::uint32_t work_factor = 1;
 };
 
 }  // namespace steward::kv

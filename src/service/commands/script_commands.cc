@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/probe.h"
+#include "common/split_mix.h"
 #include "crypto/sha1.h"
 #include "service/access/refusals.h"
 #include "service/commands/command_groups.h"
@@ -108,6 +109,7 @@ class ScriptCommands {
         setting_(eval.setting),
         is_read_only_(eval.checked.spec().flags.has(Flag::kReadOnly)) {
     if (setting_.is_replay) setting_.own_time = 0;
+    if (setting_.rules.has(Feature::kVariedRandomChoices)) ordinal_ = mix(eval.ordinal);
   }
 
   Reply run(std::vector<Bytes> words, std::uint64_t& work) {
@@ -127,9 +129,9 @@ class ScriptCommands {
     const Call call{.checked = checked,
                     .reply_budget = kMostReplyBytesInScript,
                     .work = work,
-                    .search_budget = kMaxBatchWork,
+                    .search_budget = kMaxBatchWork * setting_.work_factor,
                     .setting = setting_,
-                    .ordinal = ++executed_,
+                    .ordinal = ++ordinal_,
                     .collection_budget = static_cast<std::uint64_t>(left),
                     .is_in_script = true};
     Value reply;
@@ -205,7 +207,7 @@ class ScriptCommands {
   bool is_read_only_;
   std::set<Bytes> writes_;
   bool writes_all_ = false;
-  std::uint64_t executed_ = 0;
+  std::uint64_t ordinal_ = 0;
 };
 
 bool check_allowed(const Call& call, const Bytes& digest, Value& reply) {
@@ -236,12 +238,20 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   const std::uint64_t changes = map.changes();
   Publisher* const publisher = call.setting.publisher;
   const std::size_t messages = publisher == nullptr ? 0 : publisher->size();
+  // As in a transaction, only the size at the end has to fit into maxmemory.
+  const bool is_judged_whole = call.setting.rules.has(Feature::kDrainableStore) &&
+                               map.memory().limit > 0 && !map.is_in_transaction();
+  if (is_judged_whole) map.begin_transaction();
   ScriptCommands commands(map, call);
   script::Outcome outcome = call.setting.scripts->interpreter().run(
       call.setting.rules, source, std::span(words).first(keys), std::span(words).subspan(keys),
       [&commands](std::vector<Bytes> command, std::uint64_t& work) {
         return commands.run(std::move(command), work);
-      });
+      },
+      call.setting.work_factor);
+  if (is_judged_whole && !map.end_transaction(true) && outcome.end != ScriptEnd::kOverLimit) {
+    outcome = {ScriptEnd::kOverLimit, ended_by_limit(Bytes(kOutOfMemory)), outcome.work};
+  }
   probe<"script executed">();
   call.work += outcome.work;
   from_script(outcome.reply, reply);

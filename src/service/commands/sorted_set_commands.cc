@@ -88,9 +88,26 @@ RangeEnd parse_range_end(CollectionCall& call, RangeBy by, int position) {
   return {.name = text, .is_excluded = is_excluded};
 }
 
-// A range of names is defined only if all members have one score.
-std::uint64_t count_before(const Collection& set, RangeBy by, const RangeEnd& end,
-                           bool with_equal) {
+// A range of names is defined only if the names ascend with the ranks.
+std::uint64_t count_names_below(const Collection& set, BytesView name, Rules rules) {
+  const double lowest = set.at(0).score();
+  if (!rules.has(Feature::kRangesAcrossScores) || set.at(set.size() - 1).score() == lowest) {
+    return set.count_below(lowest, name);
+  }
+  std::uint64_t low = 0;
+  for (std::uint64_t high = set.size(); low < high;) {
+    const std::uint64_t middle = (low + high) / 2;
+    if (set.at(middle).name() < name) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
+}
+
+std::uint64_t count_before(const Collection& set, RangeBy by, const RangeEnd& end, bool with_equal,
+                           Rules rules) {
   if (by == RangeBy::kScore) {
     return with_equal ? set.count_up_to(end.score) : set.count_below(end.score);
   }
@@ -98,7 +115,7 @@ std::uint64_t count_before(const Collection& set, RangeBy by, const RangeEnd& en
   if (end.name == "+") return set.size();
   Bytes name(end.name.substr(1));
   if (with_equal) name += '\0';  // No name lies between these two.
-  return set.count_below(set.at(0).score(), name);
+  return count_names_below(set, name, rules);
 }
 
 // The two arguments after the key are the ends of the range, in the order of its direction.
@@ -113,8 +130,8 @@ std::pair<Collection&, Ranks> open_range(CollectionCall& call, int key, RangeBy 
     return {set, descends ? mirrored : ranks};
   }
   if (descends) std::swap(low, high);
-  const std::uint64_t first = count_before(set, by, low, low.is_excluded);
-  const std::uint64_t end = count_before(set, by, high, !high.is_excluded);
+  const std::uint64_t first = count_before(set, by, low, low.is_excluded, call.rules());
+  const std::uint64_t end = count_before(set, by, high, !high.is_excluded, call.rules());
   return {set, Ranks{first, end - std::min(first, end), descends}};
 }
 
@@ -218,7 +235,7 @@ void run_zcount(CollectionCall& call, Value& reply) {
 template <RangeBy kBy>
 void run_zremrange(CollectionCall& call, Value& reply) {
   const auto [set, ranks] = open_range(call, 1, kBy);
-  set.erase(ranks);
+  call.rules().has(Feature::kLargeRangeRemovals) ? set.drop(ranks) : set.erase(ranks);
   if (ranks.count > 0) call.changed();
   set_count(reply, ranks.count);
 }
@@ -284,13 +301,13 @@ constexpr CommandSpec kSortedSetCommands[] = {
    {"2.0.0", "O(log N)", "Counts the members below a member"}},
   {"zremrangebylex", 4, run_zremrange<RangeBy::kName>, Feature::kCollections, kOnSortedSets,
    {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebylex"),
-   {"2.8.9", "O(M log N) for M members", "Removes the members between two names"}},
+   {"2.8.9", "O(log N)", "Removes the members between two names"}},
   {"zremrangebyrank", 4, run_zremrange<RangeBy::kRank>, Feature::kCollections, kOnSortedSets,
    {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebyrank"),
-   {"2.0.0", "O(M log N) for M members", "Removes the members between two ranks"}},
+   {"2.0.0", "O(log N)", "Removes the members between two ranks"}},
   {"zremrangebyscore", 4, run_zremrange<RangeBy::kScore>, Feature::kCollections, kOnSortedSets,
    {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebyscore"),
-   {"1.2.0", "O(M log N) for M members", "Removes the members between two scores"}},
+   {"1.2.0", "O(log N)", "Removes the members between two scores"}},
   {"zrevrange", -4, run_fixed_range<RangeBy::kRank, End::kUpper>, Feature::kCollections,
    kOnSortedSets, {kReadOnly}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
    {"1.2.0", "O(log N + M) for M members", "Returns a range of members, the highest first"}},

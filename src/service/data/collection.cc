@@ -1,6 +1,10 @@
 #include "service/data/collection.h"
 
 #include <bit>
+#include <utility>
+#include <vector>
+
+#include "common/probe.h"
 
 namespace steward::kv {
 namespace {
@@ -11,6 +15,14 @@ constexpr unsigned kCursorBits = 8 * kCursorBytes - 1;
 // A key by score begins with this byte and the score.
 constexpr char kByScore = '\x80';
 constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
+
+// These are part of Feature::kLargeRangeRemovals. A short range is erased member by member, so that
+// a regular cleanup leaves no stale names. The bound on its work matters only for long names.
+constexpr std::uint64_t kLongestErasedRange = 64;
+constexpr std::uint64_t kMostWorkOfErasing = 4'000'000;
+// With more stale names for each member, it is cheaper to write the members' names again.
+constexpr std::uint64_t kMostStalePerMember = 4;
+constexpr std::uint64_t kMostRebuiltBytes = 16 << 10;
 
 // These numbers have the order of their scores. Both zeros have the same one.
 std::uint64_t ordered_bits(double score) {
@@ -56,11 +68,12 @@ std::uint64_t Member::cursor() const {
   return cursor;
 }
 
-Collection::Collection(Draft& draft, const HashKey& hash_key, KeyType type, BytesView head)
+Collection::Collection(Draft& draft, const HashKey& hash_key, KeyType type, Head head)
     : draft_(draft),
       hash_key_(hash_key),
       type_(type),
-      tree_(draft, head.empty() ? TreeNode() : TreeNode(Bytes(head))) {
+      tree_(draft, std::move(head.root)),
+      stale_(head.stale) {
   hash_key_[0] ^= 1U;  // Cursors must not reveal the positions of keys with the same names.
 }
 
@@ -83,12 +96,13 @@ void Collection::walk(Ranks ranks, const Visit& visit) const {
 void Collection::scan(std::uint64_t cursor, const Visit& visit) const {
   if (cursor >> kCursorBits != 0) return;
   const std::uint64_t first = rank_of(key_at_cursor(cursor));
-  tree_.walk({first, size() - first}, [&](const Cell& cell) { return visit({draft_, cell}); });
+  tree_.walk({first, names() - first}, [&](const Cell& cell) { return visit({draft_, cell}); });
 }
 
 std::optional<Member> Collection::find(BytesView name) const {
   const auto entry = tree_.find(key_by_name(name)).entry;
-  return entry ? std::optional(Member(draft_, *entry)) : std::nullopt;
+  if (!entry || is_stale({draft_, *entry})) return std::nullopt;
+  return Member(draft_, *entry);
 }
 
 bool Collection::put(BytesView name, BytesView value) {
@@ -104,39 +118,118 @@ bool Collection::put(BytesView name, BytesView value) {
 
 bool Collection::erase(BytesView name) {
   const OrderedTree::Place place = tree_.find(key_by_name(name));
-  if (!place.entry) return false;
+  if (!place.entry || is_stale({draft_, *place.entry})) return false;
   const std::uint64_t rank = tree_.rank_of(place);
   if (is_sorted()) {
     const double score = Member(draft_, *place.entry).score();
     tree_.erase({rank_of(key_by_score(ordered_bits(score), name)), 1});
   }
   tree_.erase({rank, 1});
+  if (has_stale_names() && size() == 0) clear();
   return true;
 }
 
 void Collection::erase(Ranks ranks) {
   if (!is_sorted()) return tree_.erase(ranks);
-  if (ranks.count == size()) return tree_.erase({0, tree_.size()});
+  if (ranks.count == size()) return clear();
   for (; ranks.count > 0 && !draft_.is_over_budget(); --ranks.count) {
     erase(Bytes(at(ranks.first).name()));
   }
 }
 
-void Collection::set_score(BytesView name, double score) {
-  if (const auto before = find(name)) {
-    tree_.erase({rank_of(key_by_score(ordered_bits(before->score()), name)), 1});
+void Collection::clear() {
+  tree_.erase({0, tree_.size()});
+  stale_ = {};
+}
+
+void Collection::copy_from(const Collection& other) {
+  if (other.is_mostly_stale()) {
+    return other.walk([this](const Member& member) {
+      set_score(member.name(), member.score());
+      return true;
+    });
   }
+  tree_.copy_from(other.tree_);
+  stale_ = other.stale_;
+}
+
+void Collection::set_score(BytesView name, double score) {
+  const auto before = find(name);
+  if (before) tree_.erase({rank_of(key_by_score(ordered_bits(before->score()), name)), 1});
   const Bytes key = key_by_score(ordered_bits(score), name);
-  put(name, BytesView(key).substr(1, sizeof score));
+  const bool had_name = !put(name, BytesView(key).substr(1, sizeof score));
+  if (had_name && !before) {
+    probe<"stale name of a sorted set used again">();
+    --stale_.count;
+  }
   tree_.insert(tree_.find(key), key, {});
 }
 
 std::uint64_t Collection::count_below(double score, BytesView name) const {
-  return rank_of(key_by_score(ordered_bits(score), name)) - size();
+  return rank_of(key_by_score(ordered_bits(score), name)) - names();
 }
 
 std::uint64_t Collection::count_up_to(double score) const {
-  return rank_of(key_by_score(ordered_bits(score) + 1, {})) - size();
+  return rank_of(key_by_score(ordered_bits(score) + 1, {})) - names();
+}
+
+// --- stale names
+
+void Collection::drop(Ranks ranks) {
+  if (ranks.count == size()) return clear();
+  if (ranks.count <= kLongestErasedRange) {
+    const std::uint64_t end = draft_.work().total() + kMostWorkOfErasing;
+    for (; ranks.count > 0 && draft_.work().total() < end; --ranks.count)
+      erase(Ranks{ranks.first, 1});
+  }
+  if (ranks.count == 0) return;
+  probe<"range of a sorted set dropped">();
+  tree_.erase({names() + ranks.first, ranks.count});
+  stale_.count += ranks.count;
+  if (is_mostly_stale()) rebuild_few_names();
+}
+
+bool Collection::is_mostly_stale() const { return stale_.count > kMostStalePerMember * size(); }
+
+// If few members are left, all old names become garbage, whose space returns without further
+// writes.
+void Collection::rebuild_few_names() {
+  std::vector<Bytes> keys;
+  std::uint64_t bytes = 0;
+  tree_.walk({names(), size()}, [&](const Cell& cell) {
+    bytes += cell.key.length;
+    if (bytes > kMostRebuiltBytes) return false;
+    keys.emplace_back(draft_.whole(cell.key));
+    return true;
+  });
+  if (keys.size() < size()) return;
+  tree_.erase({0, names()});
+  stale_ = {};
+  for (const BytesView key : keys)
+    put(key.substr(1 + sizeof(double)), key.substr(1, sizeof(double)));
+}
+
+bool Collection::is_stale(const Member& by_name) const {
+  return has_stale_names() &&
+         !tree_.find(key_by_score(ordered_bits(by_name.score()), by_name.name())).entry;
+}
+
+void Collection::sweep(std::uint64_t work) {
+  if (!has_stale_names()) return;
+  const std::uint64_t end = draft_.work().total() + work;
+  std::uint64_t rank = rank_of(key_at_cursor(stale_.cursor));
+  do {
+    if (rank == names()) rank = 0;
+    const Member member(draft_, tree_.at(rank).entry.value());
+    stale_.cursor = member.cursor() + 1;
+    if (is_stale(member)) {
+      probe<"stale name of a sorted set swept">();
+      tree_.erase({rank, 1});
+      --stale_.count;
+    } else {
+      ++rank;
+    }
+  } while (has_stale_names() && draft_.work().total() < end);
 }
 
 }  // namespace steward::kv

@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 
+#include "service/data/head.h"
 #include "service/data/ordered_tree.h"
 #include "service/request/key_hash.h"
 #include "service/request/key_type.h"
@@ -35,11 +36,12 @@ class Collection {
   using Visit = std::function<bool(const Member&)>;  // False ends a walk.
 
   // `draft` outlives it. `head` is empty for a new collection.
-  Collection(Draft& draft, const HashKey& hash_key, KeyType type, BytesView head);
-  const Bytes& head() const { return tree_.root().encoded(); }
+  Collection(Draft& draft, const HashKey& hash_key, KeyType type, BytesView head)
+      : Collection(draft, hash_key, type, Head::decode(head)) {}
+  Bytes head() const { return Head::encode(tree_.root(), stale_); }
 
   KeyType type() const { return type_; }
-  std::uint64_t size() const { return tree_.size() / (is_sorted() ? 2 : 1); }
+  std::uint64_t size() const { return (tree_.size() - stale_.count) / (is_sorted() ? 2 : 1); }
   std::uint64_t levels() const { return tree_.root().level() + 1U; }
   bool empty() const { return tree_.root().cells() == 0; }
 
@@ -48,13 +50,13 @@ class Collection {
   void walk(Ranks ranks, const Visit& visit) const;
   void walk(const Visit& visit) const { walk({0, size()}, visit); }
   void erase(Ranks ranks);
-  void copy_from(const Collection& other) { tree_.copy_from(other.tree_); }
+  void copy_from(const Collection& other);  // This collection is empty before.
 
   // --- for all but lists
 
   std::optional<Member> find(BytesView name) const;
   bool erase(BytesView name);
-  void scan(std::uint64_t cursor, const Visit& visit) const;
+  void scan(std::uint64_t cursor, const Visit& visit) const;  // It visits stale names too.
 
   // --- for hashes and sets
 
@@ -71,10 +73,22 @@ class Collection {
   std::uint64_t count_below(double score, BytesView name = {}) const;
   std::uint64_t count_up_to(double score) const;
 
+  // Unlike erase(), it takes logarithmic time, because it may leave stale names behind.
+  void drop(Ranks ranks);
+  bool has_stale_names() const { return stale_.count > 0; }
+  bool is_stale(const Member& by_name) const;
+  // Removes stale names until none is left, or until it has done about so much work.
+  void sweep(std::uint64_t work);
+
  private:
+  Collection(Draft& draft, const HashKey& hash_key, KeyType type, Head head);
+  void clear();
+  bool is_mostly_stale() const;
+  void rebuild_few_names();
+  std::uint64_t names() const { return size() + stale_.count; }
   bool is_sorted() const { return type_ == KeyType::kSortedSet; }
   // In a sorted set, the entries by score follow those by name.
-  std::uint64_t first_ranked() const { return is_sorted() ? size() : 0; }
+  std::uint64_t first_ranked() const { return is_sorted() ? names() : 0; }
   Bytes key_by_name(BytesView name) const;
   std::uint64_t rank_of(BytesView key) const { return tree_.rank_of(tree_.find(key)); }
 
@@ -82,6 +96,7 @@ class Collection {
   HashKey hash_key_;
   KeyType type_;
   OrderedTree tree_;
+  StaleNames stale_;
 };
 
 }  // namespace steward::kv

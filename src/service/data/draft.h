@@ -22,6 +22,8 @@ class Draft {
   struct Work {
     std::uint64_t budgeted = 0;
     std::uint64_t allowed = 0;  // An allowance has covered it.
+
+    std::uint64_t total() const { return budgeted + allowed; }
   };
 
   // `store` outlives it, and does not change before commit().

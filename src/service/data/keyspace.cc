@@ -5,11 +5,14 @@
 
 #include "common/split_mix.h"
 #include "service/data/bounded_records.h"
+#include "service/data/head.h"
+#include "service/request/request_limits.h"
 
 namespace steward::kv {
 namespace {
 
-// It follows the pages of the buckets, and is absent without a limit.
+// It follows the pages of the buckets. It holds the limit, and then the work factor unless that is
+// 1. It is absent if neither is set.
 constexpr PageKey kLimitPage = Keyspace::kBuckets;
 
 PageKey bucket_at(std::uint64_t position) {
@@ -171,7 +174,7 @@ void Keyspace::drop_collection(BytesView key, OldNodes old_nodes) {
   const RecordKey place = place_of(key);
   if (old_nodes == OldNodes::kDiscard) {
     std::vector<RecordNumber> below;
-    TreeNode(*trees_->values.get(place)).add_references(below);
+    Head::decode(*trees_->values.get(place)).root.add_references(below);
     trees_->nodes.discard(below);
   }
   trees_->values.set_tag(place, tag(key));
@@ -228,6 +231,7 @@ bool Keyspace::has_version(BytesView key, std::uint64_t version) const {
 
 void Keyspace::continue_from(const Keyspace& live) {
   set_limit(live.limit_);
+  set_work_factor(live.work_factor_);
   time_ = live.time_;
   versions_given_ = live.versions_given_;
   saved_counters_.reset();
@@ -255,6 +259,11 @@ MemoryFigures Keyspace::memory() const {
 
 void Keyspace::set_limit(std::uint64_t bytes) {
   limit_ = bytes;
+  limit_changed_ = true;
+}
+
+void Keyspace::set_work_factor(std::uint32_t factor) {
+  work_factor_ = factor;
   limit_changed_ = true;
 }
 
@@ -287,7 +296,8 @@ void Keyspace::begin_transaction() {
 
 bool Keyspace::end_transaction(bool keep) {
   const auto [used, limit] = memory();
-  const bool fits = keep && (limit == 0 || used <= std::max(limit, transaction_->used));
+  const bool fits = keep && (limit == 0 || used <= std::max(limit, transaction_->used) ||
+                             used - limit <= transaction_->reserve);
   buckets_.end_transaction(fits);
   if (!fits) trees_ = transaction_->trees;
   transaction_.reset();
@@ -315,7 +325,8 @@ PageChanges Keyspace::collect() {
   PageChanges changes = buckets_.collect();
   if (std::exchange(limit_changed_, false)) {
     std::optional<Bytes>& encoded = changes[kLimitPage];
-    if (limit_ != 0) append_u64(encoded.emplace(), limit_);
+    if (limit_ != 0 || work_factor_ > 1) append_u64(encoded.emplace(), limit_);
+    if (work_factor_ > 1) append_u64(*encoded, work_factor_);
   }
   if (const Bytes now = counters_page(); std::exchange(saved_counters_, now) != now) {
     changes[kCountersPage] = now.empty() ? std::nullopt : std::optional(now);
@@ -374,9 +385,14 @@ bool Keyspace::load_counters(std::optional<BytesView> encoded) {
 }
 
 bool Keyspace::load_limit(std::optional<BytesView> encoded) {
-  limit_ = encoded && encoded->size() == sizeof limit_ ? read_u64(*encoded, 0) : 0;
+  const BytesView page = encoded.value_or("");
+  const bool has_factor = page.size() == 2 * sizeof limit_;
+  const std::uint64_t factor = has_factor ? read_u64(page, sizeof limit_) : 1;
+  if (has_factor && (factor < 2 || factor > kMaxWorkFactor)) return false;
+  limit_ = has_factor || page.size() == sizeof limit_ ? read_u64(page, 0) : 0;
+  work_factor_ = static_cast<std::uint32_t>(factor);
   limit_changed_ = false;
-  return !encoded || limit_ != 0;
+  return !encoded || has_factor || limit_ != 0;
 }
 
 }  // namespace steward::kv

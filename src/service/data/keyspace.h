@@ -127,8 +127,8 @@ class Keyspace {
   std::uint64_t watch(BytesView key);
   bool has_version(BytesView key, std::uint64_t version) const;
 
-  // It is a StorePart. Neither the time nor the count of versions ever goes back. The limit
-  // outlasts only an adoption, and a restore voids all versions.
+  // It is a StorePart. Neither the time nor the count of versions ever goes back. The limit and
+  // the work factor outlast only an adoption, and a restore voids all versions.
   void continue_from(const Keyspace& live);
   Bytes lasting_state() const;
   void continue_after_restore(BytesView lasting, RulesOf kept);
@@ -149,6 +149,15 @@ class Keyspace {
   // together had no room or were not to be kept.
   void begin_transaction();
   [[nodiscard]] bool end_transaction(bool keep);
+  bool is_in_transaction() const { return transaction_.has_value(); }
+  // Lets the current transaction, if there is one, end so many bytes beyond the limit.
+  void grant_reserve(std::uint64_t bytes) {
+    if (transaction_) transaction_->reserve = bytes;
+  }
+
+  // It multiplies the budgets of work, and shares the page of the limit.
+  std::uint32_t work_factor() const { return work_factor_; }
+  void set_work_factor(std::uint32_t factor);
 
   // A copy of all that is in records. It is a savepoint once nothing is left in buckets.
   struct Trees {
@@ -182,6 +191,7 @@ class Keyspace {
   struct Before {
     std::uint64_t used = 0;
     std::optional<Trees> trees;
+    std::uint64_t reserve = 0;
   };
 
   struct OwnTime {
@@ -204,6 +214,7 @@ class Keyspace {
   HashKey hash_key_;
   PagedMap buckets_;
   std::uint64_t limit_ = 0;
+  std::uint32_t work_factor_ = 1;
   bool limit_changed_ = false;
   UnixMs time_ = 0;
   std::uint64_t versions_given_ = 0;

@@ -2,15 +2,38 @@
 
 #include <algorithm>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "service/access/rule_table.h"
 #include "service/commands/command_table.h"
 #include "service/request/reply.h"
+#include "service/script/interpreter.h"
 #include "service/store/request_runner.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
+namespace {
+
+bool may_choose_at_random(const CommandSpec* spec) {
+  return spec->work == Work::kRandomRead || spec->work == Work::kRandomPop || spec->runs_script();
+}
+
+// The servers' own texts cannot change, because programs of earlier releases compare them.
+void name_remedies(Response& response, bool is_transaction) {
+  for (Value& reply : *response.mutable_values()) {
+    if (!reply.has_error()) continue;
+    Bytes& error = *reply.mutable_error();
+    if (error == kTooManyMembers || error == kSearchTooLong ||
+        error.starts_with(script::kExceedsItsLimit) || (is_transaction && error == kTooMuchWork)) {
+      error +=
+          "; an operator can raise this limit with `steward budget FACTOR`, up to a factor of " +
+          std::to_string(kMaxWorkFactor);
+    }
+  }
+}
+
+}  // namespace
 
 Bytes payload_of(const Request& request, const Route& route, audit::ReadTracker* reads) {
   return payload_of(request.SerializeAsString(), route, reads);
@@ -91,6 +114,8 @@ Exchange::Attempt Exchange::next(Route route, UnixMs wall_clock, std::size_t mos
   last_ = {.is_ordered = route.is_ordered, .asked = asked, .long_replies = load.values};
   const Duration pause = timing_.stamp(request_, asked, clock_, wall_clock);
   request_.set_heeds_own_time(heeds_own_time_);
+  const bool needs_seed = std::any_of(specs_.begin(), specs_.begin() + asked, may_choose_at_random);
+  request_.set_random_seed(needs_seed ? clock_.draw_seed() : 0);
   if (style_ == Style::kGateway) {
     // Servers do not keep the result of a query, so its size takes no room from others.
     if (route.is_ordered)
@@ -153,6 +178,7 @@ Result<Exchange::Progress> Exchange::take(const Bytes& result, UnixMs wall_clock
     reservation_.was_enough(encoded.size(), last_.long_replies);
   }
   const Progress progress = follow_stop(response);
+  name_remedies(response, request_.atomic());
   last_.answered = response.values_size();
   const bool has_failed = response.discarded() && last_.answered > 0;
   return has_failed || last_.answered == request_.commands_size() ? Progress::kDone : progress;

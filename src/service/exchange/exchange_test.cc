@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "service/commands/command_table.h"
 #include "service/testing/guarded_store_case.h"
 
@@ -39,6 +41,28 @@ class ExchangeTest : public GuardedStoreTest {
   std::optional<Exchange> exchange_;
   Response response_;
 };
+
+TEST_F(ExchangeTest, RequestsAndScriptsOfOneMillisecondChooseIndependently) {
+  run("client", "EVAL for_i=1,100_do_redis.call('sadd','s',i)_end 0");
+  std::set<std::string> chosen;
+  for (int i = 0; i < 50; ++i) {
+    begin(Style::kGateway, {"SRANDMEMBER s"});
+    step();
+    chosen.insert(reply());
+  }
+  EXPECT_GT(chosen.size(), 30U);
+  chosen.clear();
+  begin(Style::kLibrary, Lines(50, "EVAL return_redis.call('srandmember','s') 0"));
+  ASSERT_EQ(step(), Progress::kDone);
+  for (const Value& value : response_.values()) chosen.insert(value.bulk());
+  EXPECT_GT(chosen.size(), 30U);
+}
+
+TEST_F(ExchangeTest, AnErrorOfABudgetSaysHowToRaiseIt) {
+  begin(Style::kLibrary, {"EVAL while_true_do_end 0"});
+  step();
+  EXPECT_NE(response_.values(0).error().find("`steward budget FACTOR`"), Bytes::npos);
+}
 
 TEST_F(ExchangeTest, OnlyTheRestIsSentAgainWithMoreRoom) {
   const std::string value(5000, 'x');

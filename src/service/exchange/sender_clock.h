@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "common/split_mix.h"
 #include "common/time.h"
 
 namespace steward::kv {
@@ -15,7 +16,7 @@ class SenderClock {
   static constexpr UnixMs kLargestSmallStep = 10'000;
 
   // `random` tells this process from others with the same client key.
-  explicit SenderClock(std::uint64_t random) : sender_(random | 1) {}
+  explicit SenderClock(std::uint64_t random) : sender_(random | 1), seeds_(random) {}
 
   UnixMs read(UnixMs wall_clock) {
     if (wall_clock + kLargestSmallStep < latest_) {
@@ -26,9 +27,12 @@ class SenderClock {
   }
 
   std::uint64_t sender() const { return sender_; }  // It is odd, and so never 0.
+  // It tells apart the random choices of requests that carry the same time.
+  std::uint64_t draw_seed() { return split_mix(seeds_); }
 
  private:
   std::uint64_t sender_;
+  std::uint64_t seeds_;
   UnixMs latest_ = 0;
 };
 

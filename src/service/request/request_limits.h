@@ -20,5 +20,16 @@ inline constexpr std::uint64_t kMaxRequestWork = 4'000'000;
 // The same for a transaction, and for all updates of one client key in one batch. It is also the
 // most that one KEYS may cost in a request with a reservation.
 inline constexpr std::uint64_t kMaxBatchWork = 16'000'000;
+// One command on collections, and a transaction before such a command, may cost so much.
+inline constexpr std::uint64_t kMaxCollectionWork = 128'000'000;
+// Operators can multiply the budgets of a command, a script and a transaction by up to so much. One
+// command on collections then holds up the cluster for about a second.
+inline constexpr std::uint32_t kMaxWorkFactor = 8;
+
+// These writes may exceed maxmemory by so many bytes (docs/protocols/collections.md#a-full-store).
+// Each reserve includes the smaller ones, so that using up one leaves room for the next.
+inline constexpr std::uint64_t kReserveForWorkers = 8 << 20;
+inline constexpr std::uint64_t kReserveForMoves = 16 << 20;
+inline constexpr std::uint64_t kReserveForReturns = 32 << 20;
 
 }  // namespace steward::kv

@@ -110,12 +110,12 @@ int perform(lua_State* lua) {
   return 0;
 }
 
-Outcome execute(Arena& arena, Job job) {
+Outcome execute(Arena& arena, std::uint64_t most_work, Job job) {
   if (job.source.size() > kMaxSourceBytes) {
     return failure(Outcome::End::kNotCompiled,
                    fmt::format("ERR script exceeds {} bytes", kMaxSourceBytes));
   }
-  Meter meter(arena.memory(), kMaxWork, job.rules);
+  Meter meter(arena.memory(), most_work, job.rules);
   int status = LUA_ERRRUN;
   std::uint64_t price_of_stop = 0;
   lua_State* const lua = meter.new_state();  // An empty state is far below every limit.
@@ -132,7 +132,7 @@ Outcome execute(Arena& arena, Job job) {
   } else if (meter.limit() != Meter::Limit::kNone) {
     const bool is_memory = meter.limit() == Meter::Limit::kMemory;
     job.outcome = failure(Outcome::End::kOverLimit,
-                          fmt::format("ERR script exceeds its limit on {}, and has changed nothing",
+                          fmt::format("{}{}, and has changed nothing", kExceedsItsLimit,
                                       is_memory ? "memory" : "instructions"));
   }
   job.outcome.work = meter.work() + price_of_stop;
@@ -142,13 +142,16 @@ Outcome execute(Arena& arena, Job job) {
 }  // namespace
 
 Outcome Interpreter::compile(Rules rules, BytesView source) {
-  return execute(arena_, {rules, source});
+  return execute(arena_, kMaxWork, {rules, source});
 }
 
 Outcome Interpreter::run(Rules rules, BytesView source, std::span<const BytesView> keys,
-                         std::span<const BytesView> arguments, const Commands& commands) {
+                         std::span<const BytesView> arguments, const Commands& commands,
+                         std::uint32_t factor) {
   Caller caller{commands};
-  return execute(arena_, {rules, source, keys, arguments, &caller});
+  Arena enlarged(factor * kMaxMemoryBytes);  // The server does not keep this much after a script.
+  return execute(factor == 1 ? arena_ : enlarged, factor * kMaxWork,
+                 {rules, source, keys, arguments, &caller});
 }
 
 }  // namespace steward::script

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "common/bytes.h"
@@ -19,6 +20,9 @@ namespace steward::script {
 inline constexpr std::size_t kMaxSourceBytes = 64 << 10;
 inline constexpr std::size_t kMaxMemoryBytes = 16 << 20;
 inline constexpr std::uint64_t kMaxWork = 32'000'000;  // See meter.h.
+
+// The error of a script that lacks work or memory begins with this.
+inline constexpr std::string_view kExceedsItsLimit = "ERR script exceeds its limit on ";
 
 // A reply in RESP2, of a command or of a script.
 struct Reply {
@@ -48,8 +52,10 @@ struct Outcome {
 class Interpreter {
  public:
   Outcome compile(Rules rules, BytesView source);
+  // `factor` multiplies the limits on work and memory.
   Outcome run(Rules rules, BytesView source, std::span<const BytesView> keys,
-              std::span<const BytesView> arguments, const Commands& commands);
+              std::span<const BytesView> arguments, const Commands& commands,
+              std::uint32_t factor = 1);
 
  private:
   Arena arena_{kMaxMemoryBytes};

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "service/messages/topic_limits.h"
 #include "service/request/reply.h"
 #include "service/store/parsed_request.h"
@@ -19,6 +20,8 @@ bool AdminCommands::update(const Request& request, StoreParts& parts) {
     edit_rules(request.rules_order(), parts);
   } else if (request.has_messages() && caller_.version.has(Feature::kMessageLog)) {
     update_messages(request.messages(), *parts.broker, parts.keys.time());
+  } else if (request.has_work_factor() && caller_.version.has(Feature::kRaisedWorkBudgets)) {
+    set_work_factor(request.work_factor(), parts.keys);
   } else {
     return false;
   }
@@ -42,6 +45,20 @@ void AdminCommands::set_maxmemory(std::uint64_t bytes, Keyspace& keys) {
   keys.set_limit(bytes);
   change_ = "set maxmemory to " + (bytes == 0 ? "none" : std::to_string(bytes) + " bytes");
   set_ok(*response_.add_values());
+}
+
+// A factor of 0 only asks.
+void AdminCommands::set_work_factor(std::uint32_t factor, Keyspace& keys) {
+  if (factor != 0) {
+    if (!caller_.is_operator) return fail("NOPERM only operators set the budgets of work");
+    if (factor > kMaxWorkFactor) {
+      return fail("ERR the work factor is at most " + std::to_string(kMaxWorkFactor));
+    }
+    probe<"work factor set">();
+    keys.set_work_factor(factor);
+    change_ = "set the work factor to " + std::to_string(factor);
+  }
+  set_integer(*response_.add_values(), keys.work_factor());
 }
 
 void AdminCommands::allow_scripts(const Bytes& encoded, ScriptStore& scripts) {

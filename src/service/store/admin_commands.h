@@ -1,5 +1,6 @@
 // Serves a request that has no Redis commands, and instead changes or shows the memory limit, the
-// allowed scripts, the access rules or the message log and its followers. One thread.
+// work factor, the allowed scripts, the access rules or the message log and its followers. One
+// thread.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +30,7 @@ class AdminCommands {
 
  private:
   void set_maxmemory(std::uint64_t bytes, Keyspace& keys);
+  void set_work_factor(std::uint32_t factor, Keyspace& keys);
   void allow_scripts(const Bytes& encoded, ScriptStore& scripts);
   void edit_rules(const Bytes& encoded, StoreParts& parts);
   void show_rules();

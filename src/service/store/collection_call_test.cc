@@ -98,7 +98,7 @@ TEST_F(Collections, WholeCollectionsDrawOnTheBudgetAndSingleMembersDoNot) {
     EXPECT_TRUE(store_.took_long());
   }
   store_.begin_batch();
-  Lines lines = {"ZREMRANGEBYRANK z 0 4999"};
+  Lines lines = {"ZPOPMIN z 5000"};
   for (int i = 0; i < 3000; ++i) lines.push_back("ZADD z 2 " + std::to_string(i));
   Request transaction = request_of_lines(lines);
   transaction.set_atomic(true);
@@ -166,6 +166,15 @@ TEST_F(Collections, ARuleForStringsGrantsNeitherSnapshotsNorWaiting) {
   const Follower::Handle handle = waiter.subscribe(Topic::KEY, "q");
   waiter.run(store_);
   EXPECT_EQ(waiter.seen[handle], Lines{"NOPERM"});
+}
+
+TEST_F(Collections, ARangeOfNamesSpansScoresFromVersion9On) {
+  for (const auto& [version, removed] : {std::pair(9U, "1"), std::pair(8U, "3")}) {
+    store_ = new_store(Rules(version));
+    call("ZADD z 1 a 2 b 3 c 4 d");
+    EXPECT_EQ(call("ZRANGEBYLEX z (a [c"), version == 9 ? "b c" : "");
+    EXPECT_EQ(call("ZREMRANGEBYLEX z [d +"), removed);
+  }
 }
 
 TEST_F(Collections, Version7DoesNotKnowThem) {

@@ -141,8 +141,11 @@ bool may_tell_time(const CheckedCommand& command) {
   return command.spec().runs_script() || command.spec().is_on(Target::kClock);
 }
 
-Bytes script_context_of(const RequestTrace& trace, const std::vector<int>& kept) {
+Bytes script_context_of(const RequestTrace& trace, const std::vector<int>& kept, Rules rules) {
   ScriptContext context;
+  if (rules.has(Feature::kVariedRandomChoices)) {
+    for (const int position : kept) context.add_positions(static_cast<std::uint32_t>(position));
+  }
   if (const AccessRule* rule = trace.permit.client_rule()) *context.mutable_client() = *rule;
   if (const AccessRule* rule = trace.permit.user_rule()) {
     (*context.mutable_user() = *rule).clear_passwords();
@@ -280,9 +283,11 @@ std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const R
   }
   const bool has_foreign_context =
       checked.rules.has(Feature::kPermissions) && !request.script_context().empty();
+  const bool needs_factor = checked.rules.has(Feature::kRaisedWorkBudgets) &&
+                            (trace.work_factor > 1 || request.has_work_factor());
   const bool heeds = heeds_own_time(request, checked.rules);
   if (std::ssize(kept) == request.commands_size() && std::ssize(kept) == response.values_size() &&
-      !response.has_memory() && trace.sources.empty() && !has_foreign_context &&
+      !response.has_memory() && trace.sources.empty() && !has_foreign_context && !needs_factor &&
       (!heeds || request.sender() == 0 || std::ranges::none_of(checked.commands, may_tell_time))) {
     return std::nullopt;
   }
@@ -292,7 +297,11 @@ std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const R
   if (checked.rules.has(Feature::kExpiry)) done.set_client_time_ms(request.client_time_ms());
   done.set_heeds_own_time(heeds);
   done.set_sender(trace.sender_time);
-  if (!trace.sources.empty()) done.set_script_context(script_context_of(trace, kept));
+  if (trace.work_factor > 1) done.set_work_factor(trace.work_factor);
+  if (checked.rules.has(Feature::kVariedRandomChoices)) done.set_random_seed(request.random_seed());
+  if (!trace.sources.empty()) {
+    done.set_script_context(script_context_of(trace, kept, checked.rules));
+  }
   for (const int i : kept) {
     const CommandSpec& spec = checked.commands[static_cast<std::size_t>(i)].spec();
     Command& command = *done.add_commands() = request.commands(i);

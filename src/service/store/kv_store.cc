@@ -87,6 +87,7 @@ void KvStore::run_commands(const Author& author, const CheckedRequest& checked, 
   std::optional<Publisher> publisher;
   Setting setting = setting_for(request, rules_);
   setting.permit = trace_.permit = permit_for(author.client, request);
+  setting.work_factor = trace_.work_factor = keys().work_factor();
   setting.refusals = &refusals;
   if (parts_.broker) setting.publisher = &publisher.emplace(keys(), *parts_.broker);
   // A read-only client changes no state. It runs no scripts, so it cannot observe the order.
@@ -110,6 +111,9 @@ Bytes KvStore::replay(const ParsedRequest& parsed, Rules rules) {
   Setting setting = setting_for(request, rules);
   setting.is_replay = true;
   if (heeds_own_time(request, rules)) setting.sender_time = request.sender();  // see accepted()
+  if (rules.has(Feature::kRaisedWorkBudgets)) {
+    setting.work_factor = std::clamp(request.work_factor(), 1U, kMaxWorkFactor);
+  }
   ScriptContext context;
   if (rules.has(Feature::kPermissions) && context.ParseFromString(request.script_context())) {
     setting.permit = Permit(context.has_client() ? &context.client() : nullptr,
@@ -119,6 +123,8 @@ Bytes KvStore::replay(const ParsedRequest& parsed, Rules rules) {
     }
     setting.earlier_receivers = {context.receivers().data(),
                                  static_cast<std::size_t>(context.receivers_size())};
+    setting.earlier_positions = {context.positions().data(),
+                                 static_cast<std::size_t>(context.positions_size())};
   }
   Refusals refusals(response, refusals_);
   setting.refusals = &refusals;
@@ -159,7 +165,8 @@ Bytes KvStore::query_keys_of(const KvStore& data, BytesView client,
                   .own_time = own_time_of(data.keys(), request, data.rules_),
                   .permit = permit_for(client, request),
                   .refusals = &refusals,
-                  .broker = parts_.broker ? &*parts_.broker : nullptr};
+                  .broker = parts_.broker ? &*parts_.broker : nullptr,
+                  .work_factor = keys().work_factor()};
   // A query changes no state, so servers of different releases may answer it differently.
   if (predates_permissions(request)) setting.permit.demand_complete_searches();
   cost_ = run_query(data.keys(), parsed.checked(data.rules_), setting, response);
@@ -288,6 +295,7 @@ std::optional<std::string> KvStore::why_not_empty() const {
 std::string KvStore::settings() const {
   const std::uint64_t limit = memory().limit;
   std::string words = "maxmemory " + (limit == 0 ? "none" : std::to_string(limit));
+  if (keys().work_factor() > 1) words += ", work factor " + std::to_string(keys().work_factor());
   if (!parts_.access.empty()) {
     words += ", rules of clients " + std::to_string(parts_.access.clients().size()) +
              ", rules of users " + std::to_string(parts_.access.users().size());
@@ -376,6 +384,7 @@ bool KvStore::fits_version(const Pages& pages) const {
   // The stores that execute the history keep the oldest version, whatever they hold.
   if (has_had_collections && rules_.has(Feature::kRecords) && !rules_.has(Feature::kCollections))
     return false;
+  if (keys().work_factor() > 1 && !rules_.has(Feature::kRaisedWorkBudgets)) return false;
   return std::all_of(pages.lower_bound(kAccessPage), pages.end(), [this](const auto& entry) {
     if (rules_.has(Feature::kPermissions)) return entry.first < Broker::kEndOfPages;
     const std::optional<BytesView> page = entry.second;

@@ -20,14 +20,9 @@ namespace {
 constexpr std::uint64_t kAnyWork = std::numeric_limits<std::uint64_t>::max();
 // An ordered KEYS of a client that cannot continue with SCAN: about a million keys.
 constexpr std::uint64_t kMaxUnreservedWork = 1 << 30;
-// One command on collections, and a transaction before such a command, may cost so much.
-constexpr std::uint64_t kMaxCollectionWork = 128'000'000;
 // A pipeline that is out of work goes on in another request if it has come one part in so many of
 // its way. Otherwise sending the rest again and again would cost more than the searches.
 constexpr int kMostPipelineParts = 32;
-// Producers can fill the room that a pop has freed before its elements return. Servers cannot check
-// that a request is a return, so they bound the excess. It is part of Feature::kReturnedElements.
-constexpr std::uint64_t kReserveForReturns = 32 << 20;
 
 // Kept free for each command of a transaction still to come, so that it can be told an error.
 constexpr std::size_t kReservePerCommand = 64;
@@ -147,13 +142,24 @@ class Runner {
 
   // Random choices depend on it. The history omits some commands, but no SPOP that took a member.
   std::uint64_t ordinal_of(const CheckedCommand& command) const {
-    return command.writes() ? random_pops_ : static_cast<std::uint64_t>(response_.values_size());
+    const auto begun = static_cast<std::size_t>(response_.values_size());
+    const std::uint64_t ordinal = command.writes() ? random_pops_ : begun;
+    if (!setting_.rules.has(Feature::kVariedRandomChoices)) return ordinal;
+    const bool is_script = command.is_valid() && command.spec().runs_script();
+    return request_.random_seed() + (is_script ? original_position(begun - 1) : ordinal);
   }
+
+  std::uint64_t original_position(std::size_t position) const {
+    const auto earlier = setting_.earlier_positions;
+    return position < earlier.size() ? earlier[position] : position;
+  }
+
+  std::uint64_t most_collection_work() const { return kMaxCollectionWork * setting_.work_factor; }
 
   // Once it is 0, only those commands succeed whose work is in proportion to their arguments.
   std::uint64_t collection_budget() const {
-    const std::uint64_t most = request_.atomic() ? kMaxCollectionWork : budget_.request;
-    return work_ >= most || budget_.batch_is_spent ? 0 : kMaxCollectionWork;
+    const std::uint64_t most = request_.atomic() ? most_collection_work() : budget_.request;
+    return work_ >= most || budget_.batch_is_spent ? 0 : most_collection_work();
   }
 
   std::uint64_t memory_reserve() const {
@@ -167,7 +173,8 @@ class Runner {
     is_metered_ = command.is_valid() && command.spec().is_metered();
     if (!command.is_valid()) return true;
     // The attempts that fail for a spent budget are bounded too.
-    if (command.spec().is_on_collections()) return budget_.spent + work_ < 2 * kMaxCollectionWork;
+    if (command.spec().is_on_collections())
+      return budget_.spent + work_ < 2 * most_collection_work();
     const bool is_search = command.spec().searches();
     if ((is_search || is_metered_) && work_is_spent()) return false;
     has_searched_ |= is_search;
@@ -362,10 +369,12 @@ class Runner {
   std::optional<bool> reads_wait_;  // It is found out when a read first meets such a key.
 };
 
-Budget budget_of(const Request& request, Rules rules) {
-  if (!rules.has(Feature::kReservedResults)) return {kMaxRequestWork};
-  return {request.atomic() ? kMaxBatchWork : kMaxRequestWork,
-          request.reserved_bytes() > 0 ? kMaxBatchWork : kAnyWork};
+Budget budget_of(const Request& request, const Setting& setting) {
+  if (!setting.rules.has(Feature::kReservedResults)) return {kMaxRequestWork};
+  // A pipeline can go on in another request, so the factor leaves its budgets alone.
+  const std::uint64_t large = kMaxBatchWork * (request.atomic() ? setting.work_factor : 1);
+  return {request.atomic() ? large : kMaxRequestWork,
+          request.reserved_bytes() > 0 ? large : kAnyWork};
 }
 
 // The response of a transaction of which nothing was done. Its last value says why, unless it has a
@@ -384,7 +393,7 @@ Cost run_update(Keyspace& map, const CheckedRequest& checked, const Setting& set
   const Request& request = checked.request;
   const Rules rules = setting.rules;
   const bool has_budgets = rules.has(Feature::kWorkBudget);
-  Budget budget = has_budgets ? budget_of(request, rules) : Budget();
+  Budget budget = has_budgets ? budget_of(request, setting) : Budget();
   budget.access = access;
   budget.spent = spent;
   const bool undoes = rules.has(Feature::kReservedResults);
@@ -410,7 +419,7 @@ Cost run_update(Keyspace& map, const CheckedRequest& checked, const Setting& set
 
 Cost run_query(const Keyspace& map, const CheckedRequest& checked, const Setting& setting,
                Response& response) {
-  Runner runner(map, checked, setting, budget_of(checked.request, setting.rules), response);
+  Runner runner(map, checked, setting, budget_of(checked.request, setting), response);
   if (!runner.run()) discard(response);
   return runner.cost();
 }

@@ -14,7 +14,7 @@ namespace steward::sim {
 
 bool says_nothing_was_done(BytesView error) {
   return error.starts_with("CLUSTERDOWN ") || error.starts_with("TRYAGAIN ") ||
-         error.ends_with(kv::kTooMuchWork) || error.ends_with(kv::kStillMoving);
+         error.find(kv::kTooMuchWork) != BytesView::npos || error.ends_with(kv::kStillMoving);
 }
 
 RedisUser::RedisUser(GatewayProcess& process, std::string name, Random random)

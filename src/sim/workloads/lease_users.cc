@@ -84,7 +84,7 @@ void LeaseUsers::run_large_script(User& user) {
 // Each script spends the budget of its batch, so another one in that batch has to be sent again.
 void LeaseUsers::run_scripts_at_once(User& user) {
   const auto answered = [this, &user](const kv::Response& response, Duration /*sent*/) {
-    if (response.values(0).error() == kv::kTooMuchWork) {
+    if (response.values(0).error().starts_with(kv::kTooMuchWork)) {
       env_.checker.violation("scripts: one was refused because of the work of another");
     }
     pause(user);
