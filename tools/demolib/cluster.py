@@ -280,6 +280,11 @@ class Cluster:
         return self._run("maxmemory", "--keys", str(self.folder(f"client-{client}")),
                          "--client", client, *size, timeout_s=120).stdout
 
+    def budget(self, *factor: str, client: str = OPERATOR) -> str:
+        """What `steward budget` says."""
+        return self._run("budget", "--keys", str(self.folder(f"client-{client}")),
+                         "--client", client, *factor, timeout_s=120).stdout
+
     def scripts(self, *options: str, client: str = OPERATOR) -> str:
         """What `steward scripts` says."""
         return self._run("scripts", "--keys", str(self.folder(f"client-{client}")),

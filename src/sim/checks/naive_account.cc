@@ -25,7 +25,7 @@ std::optional<kv::Request> as_plain(BytesView payload) {
   if (request.commands().empty()) {
     const bool is_order = request.has_new_maxmemory() || request.has_script_order() ||
                           request.has_rules_order() || request.has_messages() ||
-                          request.wants_memory();
+                          request.wants_memory() || request.has_work_factor();
     return is_order ? std::optional(request) : std::nullopt;
   }
   const auto& words = request.commands(0).args();

@@ -131,6 +131,11 @@ std::vector<CommandWords> draw_enqueuing(Random& random, std::uint64_t job) {
   return {{"RPUSH", "#new", name}, {"LMOVE", "#new", "#queue", "LEFT", "RIGHT"}};
 }
 
+std::vector<CommandWords> draw_late_cleanup(Random& random) {
+  return {bulk_script("#z0", "ZADD", 0, kMemberNumbers, 1),
+          draw_one_of(random, std::array{"ZREMRANGEBYRANK #z0 few many"})};
+}
+
 CommandWords draw_blocking_pop(Random& random) { return draw_one_of(random, kBlockingPops); }
 
 std::vector<CommandWords> draw_burst_of_garbage(Random& random) {

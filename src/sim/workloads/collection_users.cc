@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "service/request/reply.h"
+#include "service/request/request_limits.h"
 #include "sim/workloads/collection_commands.h"
 
 namespace steward::sim {
@@ -57,6 +58,7 @@ void CollectionUsers::act(Writer& writer) {
     owes_last_burst_ = true;
     return burst(writer);
   }
+  if (random_.below(12) == 0) return set_or_ask_work_factor(writer);
   random_.below(8) == 0 ? query(writer) : update(writer);
 }
 
@@ -74,6 +76,7 @@ void CollectionUsers::update(Writer& writer) {
   const bool writes = random_.below(3) != 0;
   std::vector<CommandWords> commands;
   if (writes && random_.below(5) == 0) commands = draw_enqueuing(random_, ++jobs_);
+  if (writes && commands.empty() && random_.below(8) == 0) commands = draw_late_cleanup(random_);
   for (std::uint64_t left = 1 + random_.below(5); left > 0; --left) {
     commands.push_back(writes && random_.below(5) != 0 ? draw_collection_write(random_)
                                                        : draw_collection_read(random_));
@@ -96,6 +99,15 @@ void CollectionUsers::query(Writer& writer) {
     }
   };
   writer.site.send({asked->command}, CollectionSite::Form::kQuery, answered);
+}
+
+// Servers that disagree about the factor give different answers.
+void CollectionUsers::set_or_ask_work_factor(Writer& writer) {
+  const std::uint64_t factor = random_.below(2) == 0 ? 0 : 1 + random_.below(kv::kMaxWorkFactor);
+  kv::Request request;
+  request.set_work_factor(static_cast<std::uint32_t>(factor));
+  writer.site.clients.submit(request.SerializeAsString(),
+                             [this, &writer](const Result<Bytes>& /*result*/) { pause(writer); });
 }
 
 void CollectionUsers::burst(Writer& writer) {

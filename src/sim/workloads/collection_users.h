@@ -36,6 +36,7 @@ class CollectionUsers {
   void begin(Writer& writer);
   void update(Writer& writer);
   void query(Writer& writer);
+  void set_or_ask_work_factor(Writer& writer);
   void burst(Writer& writer);
 
   const Environment& env_;
