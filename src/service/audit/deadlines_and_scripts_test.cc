@@ -207,6 +207,27 @@ TEST_F(LaterCommands, RegenerationUsesTheWorkFactorOfEachUpdate) {
   EXPECT_EQ(read(bob_, "n"), "1");
 }
 
+TEST_F(LaterCommands, TheHistoryHoldsAllSourcesOfTheLargestTransaction) {
+  kv::Request request;
+  request.set_work_factor(kv::kMaxWorkFactor);
+  order_store(request);
+  const Bytes digest =
+      run(ann_, {"SCRIPT", "LOAD", "redis.call('incr', 'n') --" + Bytes(60'000, 'x')});
+  for (const std::size_t calls : {60U, 18U}) {  // The first transaction is refused.
+    request.Clear();
+    request.set_atomic(true);
+    const Bytes argument(2'000'000 / calls, 'y');
+    for (std::size_t i = 0; i < calls; ++i) {
+      request.MergeFrom(kv::request_of_words({{"EVALSHA", digest, "0", argument}}, time_));
+    }
+    apply(ann_.key, Provenance().request(request.SerializeAsString(), true));
+  }
+  run(eve_, {"SET", "n", "bad"});
+  mark(MARK_CORRUPT_UPDATE, last_);
+  adopt_clean_state();
+  EXPECT_EQ(read(bob_, "n"), "18");
+}
+
 // The history omits the first script, which writes nothing.
 TEST_F(LaterCommands, RegenerationRepeatsRandomChoices) {
   run(ann_, {"EVAL", "for i=1,500 do redis.call('sadd', 's', i) end", "0"});

@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint64_t kAllAtOnce = 1 << 20;
 constexpr std::size_t kLargestInOnePiece = 16 << 10;  // part of Feature::kHistoryInRecords
 
+static_assert(kv::kMaxKeptRequestBytes + 2 * PagedLog::kPageBytes < Records::kMaxBytes);
+
 // From rules 3 on the bytes are so many shares: each reserve has one.
 constexpr std::uint64_t kShares = 6;
 constexpr std::uint64_t kSharesOfHistory = kShares - 2;

@@ -73,11 +73,11 @@ bool CollectionCall::is_repeated(const Change& change) const {
   return &change != &changes_.front() && change.open == changes_.front().open;
 }
 
-// A write sweeps for as long as it has worked itself, so no client can make stale names faster than
-// they are removed. It pays only for a large excess, which very long names can cause.
+// A write sweeps for as long as it has worked itself, so that stale names do not pile up. It pays
+// only for a large excess, which very long names with a common beginning can cause.
 void CollectionCall::sweep() {
   const std::uint64_t own = draft_.work().total();
-  changes_.front().open->collection.sweep(own);
+  changes_.front().open->collection.sweep(std::min(own, kMaxCollectionWork));
   const std::uint64_t swept = draft_.work().total() - own;
   call_.work += swept - std::min(swept, 2 * own);
 }
@@ -114,7 +114,8 @@ void CollectionCall::commit(Keyspace& map) const {
     }
     if (!change.event.empty()) map.announce(change.key, now.type(), change.event);
     if (now.empty()) map.erase(change.key, old_nodes);
-    if (now.size() < change.open->stored_members && rules().has(Feature::kDrainableStore)) {
+    if (now.size() < change.open->stored_members && !is_trim_ &&
+        rules().has(Feature::kDrainableStore)) {
       map.grant_reserve(kReserveForWorkers);
     }
   }
@@ -243,6 +244,11 @@ void CollectionCall::changed(int position, std::string_view event) {
 void CollectionCall::changed() {
   STEWARD_CHECK(spec_.event.kind == Event::Kind::kNamed);
   changed(1, spec_.event.name);
+}
+
+void CollectionCall::trimmed() {
+  is_trim_ = true;
+  changed();
 }
 
 // --- replies

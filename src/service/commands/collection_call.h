@@ -32,6 +32,7 @@ class CollectionCall {
   void fail(std::string_view error);
   void fail(Limit limit);
   bool goes_on() const;  // No error has occurred, and no limit is passed.
+  std::uint64_t spare_work() const { return call_.spare_work; }
   void charge(std::uint64_t work) { draft_.charge(work); }
   // Work in proportion to the arguments is cheap, and is done even on a spent budget. This allows
   // the next descent into the collection, and storing so many bytes.
@@ -64,6 +65,8 @@ class CollectionCall {
   // The key is stored only after this. `event` names its notification, and is a constant.
   void changed(int position, std::string_view event);
   void changed();  // This is for the first key, with the event of the row.
+  // Likewise, but it earns no reserve beyond maxmemory, because producers trim collections too.
+  void trimmed();
 
   // --- Parts of long replies are made here, so that they are counted.
 
@@ -99,6 +102,7 @@ class CollectionCall {
   std::optional<OpenKey> replacement_;
   std::map<KeyType, Collection> placeholders_;  // They stand for all keys after an error.
   std::vector<Change> changes_;
+  bool is_trim_ = false;
   std::string error_;
   std::optional<Limit> limit_;
   std::size_t reply_bytes_ = 0;  // a lower bound

@@ -103,7 +103,7 @@ void run_ltrim(CollectionCall& call, Value& reply) {
   const Ranks kept = ranks_between(start, stop, list.size());
   list.erase(Ranks{0, kept.first});
   list.erase(Ranks{kept.count, list.size() - kept.count});
-  call.changed();
+  call.trimmed();
 }
 
 void run_lrem(CollectionCall& call, Value& reply) {

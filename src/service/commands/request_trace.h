@@ -39,6 +39,7 @@ struct RequestTrace {
   bool script_met_limit = false;     // the last one
   std::vector<bool> has_changed;     // by command: whether it has changed a key
   std::map<Bytes, Bytes> sources;    // by digest, of the scripts that have changed one
+  std::size_t source_bytes = 0;      // of all calls of those scripts
   UnixMs script_awaits = 0;          // the deadline of the overdue key that has stopped a script
   UnixMs sender_time = 0;            // as in Setting
   std::vector<Receivers> receivers;  // of each PUBLISH

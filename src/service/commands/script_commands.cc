@@ -125,14 +125,17 @@ class ScriptCommands {
       probe<"read-only script is refused a write">();
       return {Reply::Kind::kError, "ERR Write commands are not allowed from read-only scripts."};
     }
-    const auto left = std::max<std::int64_t>(script::hooks::host.work_left, 0);
+    const auto left =
+        static_cast<std::uint64_t>(std::max<std::int64_t>(script::hooks::host.work_left, 0));
+    const std::uint64_t half = script::kMaxWork * setting_.work_factor / 2;
     const Call call{.checked = checked,
                     .reply_budget = kMostReplyBytesInScript,
                     .work = work,
                     .search_budget = kMaxBatchWork * setting_.work_factor,
                     .setting = setting_,
                     .ordinal = ++ordinal_,
-                    .collection_budget = static_cast<std::uint64_t>(left),
+                    .collection_budget = left,
+                    .spare_work = left - std::min(left, half),
                     .is_in_script = true};
     Value reply;
     execute(call, reply);
@@ -265,7 +268,9 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
     return map.roll_back(before, changes);
   }
   commands.add_writes_to_trace();
-  if (map.changes() != changes) call.setting.trace->sources.emplace(digest, source);
+  if (map.changes() == changes) return;
+  call.setting.trace->sources.emplace(digest, source);
+  call.setting.trace->source_bytes += source.size();
 }
 
 void load_script(const Call& call, Value& reply) {

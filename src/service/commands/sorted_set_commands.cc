@@ -91,10 +91,9 @@ RangeEnd parse_range_end(CollectionCall& call, RangeBy by, int position) {
 // A range of names is defined only if the names ascend with the ranks.
 std::uint64_t count_names_below(const Collection& set, BytesView name, Rules rules) {
   const double lowest = set.at(0).score();
-  if (!rules.has(Feature::kRangesAcrossScores) || set.at(set.size() - 1).score() == lowest) {
-    return set.count_below(lowest, name);
-  }
-  std::uint64_t low = 0;
+  std::uint64_t low = set.count_below(lowest, name);
+  if (!rules.has(Feature::kRangesAcrossScores)) return low;
+  if (low == set.size() || set.at(low).score() == lowest) return low;
   for (std::uint64_t high = set.size(); low < high;) {
     const std::uint64_t middle = (low + high) / 2;
     if (set.at(middle).name() < name) {
@@ -235,8 +234,9 @@ void run_zcount(CollectionCall& call, Value& reply) {
 template <RangeBy kBy>
 void run_zremrange(CollectionCall& call, Value& reply) {
   const auto [set, ranks] = open_range(call, 1, kBy);
-  call.rules().has(Feature::kLargeRangeRemovals) ? set.drop(ranks) : set.erase(ranks);
-  if (ranks.count > 0) call.changed();
+  call.rules().has(Feature::kLargeRangeRemovals) ? set.drop(ranks, call.spare_work())
+                                                 : set.erase(ranks);
+  if (ranks.count > 0) call.trimmed();
   set_count(reply, ranks.count);
 }
 
@@ -301,13 +301,13 @@ constexpr CommandSpec kSortedSetCommands[] = {
    {"2.0.0", "O(log N)", "Counts the members below a member"}},
   {"zremrangebylex", 4, run_zremrange<RangeBy::kName>, Feature::kCollections, kOnSortedSets,
    {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebylex"),
-   {"2.8.9", "O(log N)", "Removes the members between two names"}},
+   {"2.8.9", "O(M log N) for M members", "Removes the members between two names"}},
   {"zremrangebyrank", 4, run_zremrange<RangeBy::kRank>, Feature::kCollections, kOnSortedSets,
    {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebyrank"),
-   {"2.0.0", "O(log N)", "Removes the members between two ranks"}},
+   {"2.0.0", "O(M log N) for M members", "Removes the members between two ranks"}},
   {"zremrangebyscore", 4, run_zremrange<RangeBy::kScore>, Feature::kCollections, kOnSortedSets,
    {kWrite}, one_key(kRemovesFrom), kShortReply, Work::kDescents, event("zremrangebyscore"),
-   {"1.2.0", "O(log N)", "Removes the members between two scores"}},
+   {"1.2.0", "O(M log N) for M members", "Removes the members between two scores"}},
   {"zrevrange", -4, run_fixed_range<RangeBy::kRank, End::kUpper>, Feature::kCollections,
    kOnSortedSets, {kReadOnly}, one_key(kReads), kLongReply, Work::kDescents, kNoEvent,
    {"1.2.0", "O(log N + M) for M members", "Returns a range of members, the highest first"}},

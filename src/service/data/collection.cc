@@ -16,10 +16,9 @@ constexpr unsigned kCursorBits = 8 * kCursorBytes - 1;
 constexpr char kByScore = '\x80';
 constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
 
-// These are part of Feature::kLargeRangeRemovals. A short range is erased member by member, so that
-// a regular cleanup leaves no stale names. The bound on its work matters only for long names.
-constexpr std::uint64_t kLongestErasedRange = 64;
-constexpr std::uint64_t kMostWorkOfErasing = 4'000'000;
+// These are part of Feature::kLargeRangeRemovals. The first two estimate work.
+constexpr std::uint64_t kWorkPerErasedMember = Draft::kPricePerWrite;
+constexpr std::uint64_t kWorkPerSweptByte = 8;
 // With more stale names for each member, it is cheaper to write the members' names again.
 constexpr std::uint64_t kMostStalePerMember = 4;
 constexpr std::uint64_t kMostRebuiltBytes = 16 << 10;
@@ -126,6 +125,8 @@ bool Collection::erase(BytesView name) {
   }
   tree_.erase({rank, 1});
   if (has_stale_names() && size() == 0) clear();
+  // An attempt costs work, so a shrinking set makes one whenever it has halved.
+  if (is_mostly_stale() && std::has_single_bit(size())) rebuild_few_names();
   return true;
 }
 
@@ -175,10 +176,10 @@ std::uint64_t Collection::count_up_to(double score) const {
 
 // --- stale names
 
-void Collection::drop(Ranks ranks) {
+void Collection::drop(Ranks ranks, std::uint64_t spare_work) {
   if (ranks.count == size()) return clear();
-  if (ranks.count <= kLongestErasedRange) {
-    const std::uint64_t end = draft_.work().total() + kMostWorkOfErasing;
+  if (ranks.count <= spare_work / kWorkPerErasedMember) {
+    const std::uint64_t end = draft_.work().total() + spare_work;
     for (; ranks.count > 0 && draft_.work().total() < end; --ranks.count)
       erase(Ranks{ranks.first, 1});
   }
@@ -220,9 +221,10 @@ void Collection::sweep(std::uint64_t work) {
   std::uint64_t rank = rank_of(key_at_cursor(stale_.cursor));
   do {
     if (rank == names()) rank = 0;
-    const Member member(draft_, tree_.at(rank).entry.value());
+    const Cell cell = tree_.at(rank).entry.value();
+    const Member member(draft_, cell);
     stale_.cursor = member.cursor() + 1;
-    if (is_stale(member)) {
+    if (kWorkPerSweptByte * cell.key.length <= work && is_stale(member)) {
       probe<"stale name of a sorted set swept">();
       tree_.erase({rank, 1});
       --stale_.count;

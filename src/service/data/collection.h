@@ -73,8 +73,8 @@ class Collection {
   std::uint64_t count_below(double score, BytesView name = {}) const;
   std::uint64_t count_up_to(double score) const;
 
-  // Unlike erase(), it takes logarithmic time, because it may leave stale names behind.
-  void drop(Ranks ranks);
+  // Unlike erase(), it leaves stale names behind rather than do much more than `spare_work`.
+  void drop(Ranks ranks, std::uint64_t spare_work);
   bool has_stale_names() const { return stale_.count > 0; }
   bool is_stale(const Member& by_name) const;
   // Removes stale names until none is left, or until it has done about so much work.

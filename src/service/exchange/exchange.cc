@@ -16,7 +16,8 @@ namespace steward::kv {
 namespace {
 
 bool may_choose_at_random(const CommandSpec* spec) {
-  return spec->work == Work::kRandomRead || spec->work == Work::kRandomPop || spec->runs_script();
+  return spec->work == Work::kRandomRead || spec->work == Work::kRandomPop ||
+         spec->work == Work::kSearchOfSomeKeys || spec->runs_script();
 }
 
 // The servers' own texts cannot change, because programs of earlier releases compare them.
@@ -24,8 +25,8 @@ void name_remedies(Response& response, bool is_transaction) {
   for (Value& reply : *response.mutable_values()) {
     if (!reply.has_error()) continue;
     Bytes& error = *reply.mutable_error();
-    if (error == kTooManyMembers || error == kSearchTooLong ||
-        error.starts_with(script::kExceedsItsLimit) || (is_transaction && error == kTooMuchWork)) {
+    if (error == kTooManyMembers || error.starts_with(script::kExceedsItsLimit) ||
+        (is_transaction && (error == kTooMuchWork || error == kSearchTooLong))) {
       error +=
           "; an operator can raise this limit with `steward budget FACTOR`, up to a factor of " +
           std::to_string(kMaxWorkFactor);

@@ -11,8 +11,6 @@ namespace steward::kv {
 
 // More commands in one request are refused: the shortest replies of all must fit into one result.
 inline constexpr int kMaxRequestCommands = 1 << 16;
-// The provenance log keeps the source of each script in place of its digest.
-inline constexpr std::size_t kMaxKeptRequestBytes = limits::kMaxUpdateBytes + (1 << 20);
 
 // Work is counted in units of about a nanosecond; the handlers have the prices.
 // No further search or metered command begins in a pipeline that has cost so much.
@@ -25,6 +23,13 @@ inline constexpr std::uint64_t kMaxCollectionWork = 128'000'000;
 // Operators can multiply the budgets of a command, a script and a transaction by up to so much. One
 // command on collections then holds up the cluster for about a second.
 inline constexpr std::uint32_t kMaxWorkFactor = 8;
+
+// The provenance log keeps the source of each script that writes in place of its digest. No further
+// script of a request begins beyond this many such bytes, which only a raised budget can reach.
+inline constexpr std::size_t kMaxKeptSourceBytes = 1 << 20;
+// The rest is for the request's last script and its context.
+inline constexpr std::size_t kMaxKeptRequestBytes =
+    limits::kMaxUpdateBytes + kMaxKeptSourceBytes + (768 << 10);
 
 // These writes may exceed maxmemory by so many bytes (docs/protocols/collections.md#a-full-store).
 // Each reserve includes the smaller ones, so that using up one leaves room for the next.

@@ -49,7 +49,7 @@ TEST_F(FullStore, RefusesProducers) {
   EXPECT_EQ(call("RPUSH jobs more"), "OOM");
   EXPECT_EQ(call("EVAL redis.call('lrem','jobs',1,'none')_redis.pcall('rpush','jobs','more') 0"),
             "OOM");
-  EXPECT_FALSE(commits({"LTRIM jobs 0 -1", "RPUSH jobs more"}));
+  EXPECT_FALSE(commits({"LTRIM jobs 1 -1", "RPUSH jobs " + Bytes(20, 'x')}));
   EXPECT_EQ(call("LLEN jobs"), "99");
 }
 

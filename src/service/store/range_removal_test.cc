@@ -29,6 +29,13 @@ class RangeRemoval : public GuardedStoreTest {
     }
   }
 
+  // The script has no spare work left, so that even a short range leaves stale names.
+  std::string drop(int lowest, int highest) {
+    return call(
+        fmt::format("EVAL for_i=1,2.1e6_do_end_return_redis.call('zremrangebyscore','z',{},{}) 0",
+                    lowest, highest));
+  }
+
   std::uint64_t settled_bytes() {
     while (store_.has_garbage()) store_.remove_expired();
     return store_.memory().used;
@@ -65,8 +72,7 @@ class RangeRemoval : public GuardedStoreTest {
       const auto is_due = [&](const auto& one) {
         return one.second >= number && one.second <= other;
       };
-      EXPECT_EQ(call(fmt::format("ZREMRANGEBYSCORE z {} {}", number, other)),
-                std::to_string(std::erase_if(model, is_due)));
+      EXPECT_EQ(drop(number, other), std::to_string(std::erase_if(model, is_due)));
     } else if (choice < 5) {
       EXPECT_EQ(call("ZREM z " + name), std::to_string(model.erase(name)));
     } else {
@@ -115,19 +121,35 @@ TEST_F(RangeRemoval, AgreesWithAModelAcrossCopiesAndRestarts) {
 
 TEST_F(RangeRemoval, FewSurvivorsKeepNoSpaceOfTheOthers) {
   add(0, 5000);
-  EXPECT_EQ(call("ZREMRANGEBYRANK z 0 -11"), "4990");
+  EXPECT_EQ(drop(0, 4989), "4990");
   EXPECT_LT(settled_bytes(), 2000U);
   EXPECT_EQ(call("ZRANK z " + name_of(4995)), "5");
 }
 
-TEST_F(RangeRemoval, TheKeyEndsWithItsLastMember) {
+TEST_F(RangeRemoval, ASetThatShrinksLaterReturnsItsSpace) {
   add(0, 5000);
-  call("ZREMRANGEBYRANK z 500 -1");
+  drop(500, 5000);
   std::string line = "ZREM z";
-  for (int i = 0; i < 500; ++i) line += " " + name_of(i);
-  EXPECT_EQ(call(line), "500");
+  for (int i = 1; i < 500; ++i) line += " " + name_of(i);
+  EXPECT_EQ(call(line), "499");
+  EXPECT_LT(settled_bytes(), 200U);
+  call("ZPOPMIN z");
   EXPECT_EQ(call("EXISTS z"), "0");
   EXPECT_EQ(settled_bytes(), 0U);
+}
+
+TEST_F(RangeRemoval, ShortRangesReturnTheirSpaceAtOnce) {
+  add(0, 10'000);
+  const std::uint64_t full = settled_bytes();
+  for (int i = 0; i < 9; ++i) call("ZREMRANGEBYRANK z 0 999");
+  EXPECT_LT(store_.memory().used, full / 9);
+}
+
+TEST_F(RangeRemoval, LongStaleNamesCostSmallWritesNothing) {
+  padding_.assign(100'000, 'x');
+  add(0, 200, 10);
+  drop(0, 69);
+  EXPECT_EQ(call("EVAL for_i=1,400_do_redis.call('zadd','z',i,i)_end_return_1 0"), "1");
 }
 
 TEST_F(RangeRemoval, ASlidingWindowDoesNotGrow) {
@@ -137,7 +159,7 @@ TEST_F(RangeRemoval, ASlidingWindowDoesNotGrow) {
     const std::uint64_t fresh = settled_bytes();
     for (int end = 1000; end < 12'000; end += 500) {
       add(end, end + 500, per_command);
-      EXPECT_EQ(call("ZREMRANGEBYRANK z 0 499"), "500");
+      EXPECT_EQ(drop(0, end - 501), "500");
     }
     EXPECT_LT(settled_bytes(), fresh * 3 / 2) << per_command;
   }

@@ -175,6 +175,10 @@ class Runner {
     // The attempts that fail for a spent budget are bounded too.
     if (command.spec().is_on_collections())
       return budget_.spent + work_ < 2 * most_collection_work();
+    if (command.spec().runs_script() && setting_.trace != nullptr &&
+        setting_.trace->source_bytes > kMaxKeptSourceBytes) {
+      return false;
+    }
     const bool is_search = command.spec().searches();
     if ((is_search || is_metered_) && work_is_spent()) return false;
     has_searched_ |= is_search;
@@ -195,6 +199,7 @@ class Runner {
                     .setting = setting_,
                     .ordinal = ordinal_of(command),
                     .collection_budget = collection_budget(),
+                    .spare_work = kMaxCollectionWork / 2 - std::min(work_, kMaxCollectionWork / 2),
                     .memory_reserve = memory_reserve()};
     if (!command.is_valid()) {
       set_error(reply, command.error());

@@ -104,6 +104,7 @@ CommandWords bulk_script(const Bytes& key, const Bytes& name, std::uint64_t firs
 }  // namespace
 
 CommandWords command_of_bulk_script(const CommandWords& eval) {
+  if (eval[4] == "ZREMRANGEBYRANK") return {eval[4], eval[3], eval[5], eval[6]};
   CommandWords command{eval[4], eval[3]};
   for (auto i = std::stoul(eval[5]); i <= std::stoul(eval[6]); i += std::stoul(eval[7])) {
     if (command[0] == "ZADD") command.push_back(std::to_string(i % 7));
@@ -133,7 +134,7 @@ std::vector<CommandWords> draw_enqueuing(Random& random, std::uint64_t job) {
 
 std::vector<CommandWords> draw_late_cleanup(Random& random) {
   return {bulk_script("#z0", "ZADD", 0, kMemberNumbers, 1),
-          draw_one_of(random, std::array{"ZREMRANGEBYRANK #z0 few many"})};
+          bulk_script("#z0", "ZREMRANGEBYRANK", 1, random.below(kMemberNumbers), 1)};
 }
 
 CommandWords draw_blocking_pop(Random& random) { return draw_one_of(random, kBlockingPops); }

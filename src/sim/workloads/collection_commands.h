@@ -10,16 +10,20 @@
 namespace steward::sim {
 
 // It gives one command with many members, so that small requests make deep trees. Its arguments are
-// the command's name, and the start, end and step of the members' numbers.
+// the command's name, and the start, end and step of the members' numbers. It removes a range
+// from start to end only after it has spent half of its budget, so that the range leaves stale
+// names.
 inline constexpr const char* kBulkScript =
-    "local c=ARGV[1] local w={c,KEYS[1]} for i=ARGV[2]+0,ARGV[3]+0,ARGV[4]+0 do "
+    "local c=ARGV[1] if c=='ZREMRANGEBYRANK' then for i=1,2.1e6 do end "
+    "return redis.pcall(c,KEYS[1],ARGV[2],ARGV[3]) end "
+    "local w={c,KEYS[1]} for i=ARGV[2]+0,ARGV[3]+0,ARGV[4]+0 do "
     "if c=='ZADD' then w[#w+1]=i%7 end w[#w+1]=i..('x'):rep(i%16==0 and 400 or i%4*36) "
     "if c=='HSET' then w[#w+1]=i end end return redis.pcall(unpack(w))";
 CommandWords command_of_bulk_script(const CommandWords& eval);
 
 CommandWords draw_collection_read(Random& random);
 CommandWords draw_collection_write(Random& random);
-// These fill a sorted set, and remove a range that is usually long enough to leave stale names.
+// These fill a sorted set, and remove a range of it.
 std::vector<CommandWords> draw_late_cleanup(Random& random);
 
 // These put a job into one of the queues, and try to take one.
