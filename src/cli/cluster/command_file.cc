@@ -10,19 +10,10 @@
 namespace steward::cli {
 namespace {
 
-// A suffix keeps the temporary key within a rule that allows a prefix.
-constexpr BytesView kTemporaryKeySuffix = ":steward-restoring";
-
 // A command ends once it reaches either size, which keeps it within the limits on work and
 // requests.
 constexpr std::size_t kWordsPerCommand = 512;
 constexpr std::size_t kBytesPerCommand = 64 << 10;
-
-BytesView command_that_adds(kv::KeyType type) {
-  if (type == kv::KeyType::kHash) return "HSET";
-  if (type == kv::KeyType::kSet) return "SADD";
-  return type == kv::KeyType::kList ? "RPUSH" : "ZADD";
-}
 
 }  // namespace
 

@@ -10,10 +10,14 @@
 #include <span>
 #include <vector>
 
+#include "cli/cluster/type_commands.h"
 #include "common/bytes.h"
 #include "service/request/key_type.h"
 
 namespace steward::cli {
+
+// A suffix keeps the temporary key within a rule that allows a prefix.
+inline constexpr BytesView kTemporaryKeySuffix = ":steward-restoring";
 
 // Deadlines are in Unix milliseconds, and one below 1 means none.
 class CommandFile {
@@ -39,9 +43,5 @@ class CommandFile {
   Bytes temporary_key_;  // It is empty unless a collection is open.
   std::uint64_t keys_ = 0;
 };
-
-constexpr std::size_t words_per_member(kv::KeyType type) {
-  return type == kv::KeyType::kHash || type == kv::KeyType::kSortedSet ? 2 : 1;
-}
 
 }  // namespace steward::cli

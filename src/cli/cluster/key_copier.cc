@@ -1,7 +1,6 @@
 #include "cli/cluster/key_copier.h"
 
 #include <algorithm>
-#include <optional>
 
 #include "cli/client/presentable.h"
 
@@ -13,14 +12,6 @@ constexpr std::size_t kMembersOfSharedPage = 128;
 // It is large, because a list that fits one page is copied at one moment, however busy it is.
 constexpr std::size_t kMembersOfOwnPage = 32768;
 constexpr int kAttemptsPerKey = 3;
-
-std::optional<kv::KeyType> key_type_named(BytesView name) {
-  using enum kv::KeyType;
-  for (const kv::KeyType type : {kString, kHash, kSet, kList, kSortedSet}) {
-    if (kv::type_name(type) == name) return type;
-  }
-  return std::nullopt;
-}
 
 }  // namespace
 

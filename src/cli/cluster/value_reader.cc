@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cli/client/presentable.h"
-#include "cli/cluster/command_file.h"
+#include "cli/cluster/type_commands.h"
 #include "service/request/reply.h"
 #include "wire/limits.h"
 
@@ -16,11 +16,6 @@ constexpr std::int64_t kDeadlineOfMissingKey = -2;
 constexpr std::size_t kSmallPageBytes = 1 << 20;
 constexpr std::ptrdiff_t kOverlapOfPages = 8;
 static_assert((kOverlapOfPages + 2) * limits::kMaxValueBytes < limits::kMaxServiceResultBytes);
-
-BytesView command_that_scans(kv::KeyType type) {
-  if (type == kv::KeyType::kHash) return "HSCAN";
-  return type == kv::KeyType::kSet ? "SSCAN" : "ZSCAN";
-}
 
 Status take_bulk(const kv::Value& reply, ValuePage& page) {
   if (!reply.has_bulk()) return senseless_answer();
