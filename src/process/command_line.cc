@@ -69,13 +69,18 @@ std::string summarize(const Program& program, const CLI::App& app) {
   return text + "\n";
 }
 
-// The parser quotes the arguments that it does not expect. In a rule, these are passwords.
+// The parser quotes the arguments that it does not expect. Rules and addresses hold passwords.
 std::string without_passwords(std::string text, std::vector<std::string> arguments) {
   std::ranges::sort(arguments, std::greater());  // One may be the beginning of another.
   for (const std::string& word : arguments) {
-    if (word.size() < 2 || word.find_first_of("<>") != 0) continue;
+    const std::size_t scheme = word.find("://");
+    const bool has_login =
+        scheme != std::string::npos && word.find('@', scheme) != std::string::npos;
+    const bool is_password = word.size() > 1 && word.find_first_of("<>") == 0;
+    if (!is_password && !has_login) continue;
+    const std::size_t kept = is_password ? 1 : scheme + 3;
     for (auto at = text.find(word); at != std::string::npos; at = text.find(word, at + 1)) {
-      text.replace(at + 1, word.size() - 1, "...");
+      text.replace(at + kept, word.size() - kept, "...");
     }
   }
   return text;
