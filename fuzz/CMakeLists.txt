@@ -24,6 +24,7 @@ steward_fuzzer(resp SOURCES ${_src}/gateway/foreign.cc ${_src}/gateway/resp.cc D
 steward_fuzzer(graph_import DEPS steward_accountability_files MUTATIONS 300)
 steward_fuzzer(hierarchy DEPS steward_hierarchy MUTATIONS 300)
 steward_fuzzer(hierarchy_core DEPS steward_hierarchy_testing MUTATIONS 40)
+steward_fuzzer(import DEPS steward_import MUTATIONS 300)
 steward_fuzzer(key_value DEPS steward_service)
 steward_fuzzer(message_pack DEPS steward_script MUTATIONS 300)
 steward_fuzzer(out_message DEPS steward_site MUTATIONS 300)

@@ -40,7 +40,8 @@ steward_join(steward_verbs)
 steward_cold(steward_verbs)
 
 add_subdirectory(dashboard)
-target_link_libraries(steward_verbs PUBLIC steward_dashboard)
+add_subdirectory(import)
+target_link_libraries(steward_verbs PUBLIC steward_dashboard steward_import_command)
 
 add_executable(steward simulator/measure.cc simulator/sim.cc)
 target_link_libraries(steward PRIVATE steward_verbs steward_sim)

@@ -30,6 +30,7 @@ void add_scripts(process::Verb app, int& exit_code);
 void add_acl(process::Verb app, int& exit_code);
 void add_backup(process::Verb app, int& exit_code);
 void add_restore(process::Verb app, int& exit_code);
+void add_import(process::Verb app, int& exit_code);
 void add_verify(process::Verb app, int& exit_code);
 void add_sim(process::Verb app, int& exit_code);
 void add_measure(process::Verb app, int& exit_code);

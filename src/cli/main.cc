@@ -32,6 +32,7 @@ std::map<std::string, std::string> labels() {
       {"verify", "Check a data directory"},         {"sim", "Simulate a cluster"},
       {"measure", "Simulate its performance"},      {"graph", "Trace a compromise"},
       {"events", "Set keyspace notifications"},     {"budget", "Allow larger commands"},
+      {"import", "Load from Redis or a backup"},
   };
 }
 
@@ -67,6 +68,7 @@ int main(int argc, char** argv) {
     program.begin_group("to save and check its data");
     steward::cli::add_backup(program, exit_code);
     steward::cli::add_restore(program, exit_code);
+    steward::cli::add_import(program, exit_code);
     steward::cli::add_verify(program, exit_code);
     program.begin_group("to simulate and analyse");
     steward::cli::add_sim(program, exit_code);

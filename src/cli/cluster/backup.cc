@@ -382,6 +382,7 @@ Status write_commands(const BackupFlags& flags) {
   if (!written) return written;
   process::remark(
       "the copy leaves out access rules and users (`steward acl`); only --snapshot saves them\n");
+  process::remark("`steward import FILE` loads the copy into a cluster\n");
   process::remark("{} keys are copied\n", keys);
   return {};
 }
@@ -404,13 +405,11 @@ void add_backup(process::Verb app, int& exit_code) {
       "  steward backup --verify DIR     checks that offline\n"
       "  steward backup --out FILE       writes all keys and values as Redis commands;\n"
       "                                  without --out, to standard output\n"
-      "`steward restore` puts a snapshot into an empty store. The Redis commands go into\n"
-      "any Steward cluster or Redis server with `redis-cli -p PORT --pipe < FILE`. With an\n"
+      "`steward restore` puts a snapshot into an empty store. `steward import FILE` loads\n"
+      "the Redis commands into any cluster, and `redis-cli --pipe` into Redis. With an\n"
       "operator's key, they are of one moment: the command first fetches one state into a\n"
       "temporary file beside FILE, or without --out in $TMPDIR or /var/tmp. With another\n"
       "key, or below cluster version 7, it warns and works as with --key-by-key.\n"
-      "Loading builds each hash, set, list and sorted set as\n"
-      "KEY:steward-restoring, and renames it; repeat it after an error or interruption.\n"
       "Both kinds are confirmed by enough servers to be trusted, and have every write\n"
       "that was acknowledged before the start. If the cluster orders nothing for 20 s,\n"
       "the backup warns and copies what f+1 servers agree on, which may be stale. For\n"

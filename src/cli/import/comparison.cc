@@ -1,0 +1,95 @@
+#include "cli/import/comparison.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "cli/import/inspection.h"
+#include "service/request/scores.h"
+
+namespace steward::cli::importing {
+namespace {
+
+// Two deadlines that were computed from a time to live may differ by so much.
+constexpr UnixMs kInexactDeadlineMs = 1000;
+
+kv::Command lookup_of(const Piece& piece) {
+  using enum kv::KeyType;
+  const Key& key = piece.key;
+  if (key.type == kString) return command_of({"GET", key.name});
+  if (key.type == kList) {
+    return command_of({"LRANGE", key.name, std::to_string(piece.rank),
+                       std::to_string(piece.rank + piece.members() - 1)});
+  }
+  const BytesView of_sets = key.type == kSet ? "SMISMEMBER" : "ZMSCORE";
+  kv::Command command = command_of({key.type == kHash ? "HMGET" : of_sets, key.name});
+  for (std::size_t i = 0; i < piece.words.size(); i += words_per_member(key.type)) {
+    command.add_args(piece.words[i]);
+  }
+  return command;
+}
+
+void ask_about(const Piece& piece, Commands& commands) {
+  const Key& key = piece.key;
+  commands.push_back(lookup_of(piece));
+  if (!piece.is_last) return;
+  commands.push_back(command_of({"PEXPIRETIME", key.name}));
+  if (!key.is_string()) commands.push_back(command_of({command_that_counts(key.type), key.name}));
+}
+
+// `word` is the last one of a member.
+bool confirms(const kv::Value& reply, kv::KeyType type, const Bytes& word) {
+  if (type == kv::KeyType::kSet) return reply.integer() == 1;
+  if (type != kv::KeyType::kSortedSet) return reply.has_bulk() && reply.bulk() == word;
+  return reply.has_real() && kv::parse_score(reply.real()) == kv::parse_score(word);
+}
+
+bool has_same_members(const Piece& piece, const kv::Value& reply) {
+  const kv::KeyType type = piece.key.type;
+  if (piece.key.is_string()) return confirms(reply, type, piece.words.front());
+  if (std::cmp_not_equal(reply.array().values_size(), piece.members())) return false;
+  std::size_t end = 0;
+  for (const kv::Value& one : reply.array().values()) {
+    end += words_per_member(type);
+    if (!confirms(one, type, piece.words[end - 1])) return false;
+  }
+  return true;
+}
+
+// Returns what differs, or null.
+const char* difference_in(const Piece& piece, const kv::Response& response, int first) {
+  const Key& key = piece.key;
+  if (!has_same_members(piece, response.values(first))) return "value";
+  if (!piece.is_last) return nullptr;
+  const auto deadline =
+      static_cast<UnixMs>(std::max<std::int64_t>(response.values(first + 1).integer(), 0));
+  const UnixMs distance = std::max(deadline, key.deadline) - std::min(deadline, key.deadline);
+  if (distance > (key.is_deadline_exact ? 0 : kInexactDeadlineMs)) return "deadline";
+  const bool has_same_size =
+      key.is_string() || std::cmp_equal(response.values(first + 2).integer(), key.size);
+  return has_same_size ? nullptr : "size";
+}
+
+}  // namespace
+
+Result<Tally> compare_sides(Source& source, Target& target, const Tally& copied) {
+  const auto judge = [&source](const Piece& piece, const kv::Response& response, int first,
+                               UnixMs now) -> Status {
+    const char* const difference = difference_in(piece, response, first);
+    if (difference == nullptr || piece.key.has_expired(std::max(now, source.now()))) return {};
+    return source_has_changed(std::string("the ") + difference + " of the key " +
+                              in_quotes(piece.key.name) +
+                              " differs, unless a client has changed it in the cluster");
+  };
+  ImportProgress progress("comparing", copied.bytes());
+  Tally tally(copied.start());
+  Status same = inspect(source, target, {ask_about, judge}, tally, progress);
+  if (same && !tally.has_same_keys(copied, source.now())) {
+    same = source_has_changed("it no longer lists the same keys");
+  }
+  if (same) same = source.check_unchanged();
+  if (!same) return same.error();
+  return tally;
+}
+
+}  // namespace steward::cli::importing

@@ -1,0 +1,146 @@
+#include "cli/import/redis_source.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <sstream>
+#include <string>
+#include <utility>
+
+#include "cli/import/redis_walk.h"
+#include "common/wall_clock.h"
+#include "process/output.h"
+
+namespace steward::cli::importing {
+namespace {
+
+constexpr UnixMs kNotableSkewMs = 2000;
+// It covers the drift of the clocks during an import, and deadlines that come from a time to live.
+constexpr UnixMs kClockMarginMs = 100;
+
+// Returns the number that follows the label, or 0.
+std::uint64_t number_after(BytesView text, BytesView label) {
+  std::uint64_t number = 0;
+  if (const std::size_t at = text.find(label); at != BytesView::npos) {
+    std::from_chars(text.data() + at + label.size(), text.data() + text.size(), number);
+  }
+  return number;
+}
+
+// The reply to INFO.
+struct ServerFacts {
+  Bytes text;
+  std::map<std::uint64_t, std::string> databases = {};  // the line of each that has keys
+
+  bool has_line(const std::string& line) const {
+    return text.find("\n" + line + "\r") != Bytes::npos;
+  }
+  std::uint64_t writes() const { return number_after(text, "\nrdb_changes_since_last_save:"); }
+};
+
+ServerFacts ask_for_facts(RedisConnection& redis) {
+  redis.send({"INFO"});
+  ServerFacts facts{redis.replies().bulk()};
+  std::istringstream lines(facts.text);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("db") && number_after(line, ":keys=") > 0) {
+      facts.databases[number_after(line, "db")] = line;
+    }
+  }
+  return facts;
+}
+
+// Each step has a new connection, because the server may close one that is idle.
+class RedisSource final : public Source {
+ public:
+  RedisSource(const RedisOptions& options, ServerFacts facts, UnixMs lead)
+      : options_(options),
+        database_{options.address.database},
+        first_(std::move(facts)),
+        lead_(lead) {}
+
+  Status walk(const Walk& walk, Findings& findings) override {
+    RedisConnection redis(options_);
+    const ServerFacts facts = ask_for_facts(redis);
+    for (const auto& [number, line] : facts.databases) {
+      if (number != database_.number()) {
+        findings.add(database_.finding_for_others(), std::to_string(number));
+      } else if (const std::uint64_t hashes = number_after(line, "subexpiry=") +
+                                              number_after(line, "keys_with_volatile_items=")) {
+        findings.add(Finding::kFieldDeadlines, fmt::format("in {} of the keys", hashes));
+      }
+    }
+    if (const std::uint64_t functions = number_after(facts.text, "\nnumber_of_functions:")) {
+      findings.add(Finding::kFunctions, std::to_string(functions));
+    }
+    const bool has_long_strings = longest_string_.value_or(kLongStringBytes) >= kLongStringBytes;
+    Walk measuring = walk;
+    measuring.visit = [&](Piece piece) {
+      if (piece.key.is_string())
+        longest_string_ = std::max(longest_string_.value_or(0), piece.key.size);
+      return walk.visit(std::move(piece));
+    };
+    return walk_redis(redis, has_long_strings, measuring, findings);
+  }
+
+  // The server's count also shows a write to a key that was compared already. It says nothing if it
+  // includes other databases, or the expiries that a replica gets as deletions.
+  Status check_unchanged() override {
+    RedisConnection redis(options_);
+    const ServerFacts last = ask_for_facts(redis);
+    if (counts_our_writes(first_) && counts_our_writes(last) && last.writes() > first_.writes()) {
+      return source_has_changed(
+          fmt::format("its count of writes has grown by {}", last.writes() - first_.writes()));
+    }
+    return redis.status();
+  }
+
+  UnixMs now() const override { return wall_clock() + lead_ + kClockMarginMs; }
+
+ private:
+  bool counts_our_writes(const ServerFacts& facts) const {
+    return facts.has_line("role:master") &&
+           facts.databases.size() == facts.databases.count(database_.number());
+  }
+
+  const RedisOptions options_;
+  const Database database_;
+  const ServerFacts first_;
+  const UnixMs lead_;  // The server's clock is ahead of this machine's by at most so much.
+  std::optional<std::uint64_t> longest_string_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Source>> open_redis_source(const RedisOptions& options) {
+  RedisConnection redis(options);
+  ServerFacts facts = ask_for_facts(redis);
+  const std::string name = options.address.name();
+  if (facts.has_line("redis_mode:sentinel") || facts.has_line("server_mode:sentinel")) {
+    return bad_input(name + " is a Sentinel: give the address of the primary that it watches");
+  }
+  if (facts.has_line("cluster_enabled:1") && !options.is_shard) {
+    return bad_input(name +
+                     " is a node of a Redis Cluster, and has only a part of the keys: import from "
+                     "each primary node in turn, with --shard");
+  }
+  const UnixMs before = wall_clock();
+  redis.send({"TIME"});
+  const UnixMs time = redis.read_time();
+  if (Status answered = redis.status(); !answered) return answered.error();
+  if (time + kNotableSkewMs < before || time > wall_clock() + kNotableSkewMs) {
+    process::remark(
+        "warning: the source's clock differs from this machine's by {} s. Deadlines are copied as "
+        "times of day, so keys will expire that much {}\n",
+        (std::max(time, before) - std::min(time, before)) / 1000,
+        time < before ? "earlier" : "later");
+  }
+  if (facts.has_line("master_link_status:down")) {
+    process::remark("warning: the source is a replica without its primary, so it may be stale\n");
+  }
+  return {std::make_unique<RedisSource>(options, std::move(facts), time - std::min(time, before))};
+}
+
+}  // namespace steward::cli::importing

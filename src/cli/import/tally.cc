@@ -1,0 +1,49 @@
+#include "cli/import/tally.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "service/request/key_hash.h"
+
+namespace steward::cli::importing {
+namespace {
+
+constexpr unsigned kKeptBitsOfDeadline = 6;
+// These follow the layout in docs/protocols/collections.md.
+constexpr std::uint64_t kBytesPerEntry = 2;
+constexpr std::uint64_t kBytesPerNamedEntry = kBytesPerEntry + 6;
+constexpr std::uint64_t kBytesPerScoredMember = kBytesPerNamedEntry + kBytesPerEntry + 17;
+
+}  // namespace
+
+void Tally::add(const Piece& piece) {
+  bytes_ += stored_bytes_of(piece);
+  if (!piece.is_last) return;
+  ++keys_;
+  const Key& key = piece.key;
+  if (!key.is_deadline_exact || key.has_expired(start_)) return;
+  const UnixMs life = (key.deadline == 0 ? UINT64_MAX : key.deadline) - start_;
+  const auto dropped = std::bit_width(life >> kKeptBitsOfDeadline);
+  sums_[start_ + (life >> dropped << dropped)] += kv::hash_of({}, key.name);
+}
+
+bool Tally::has_same_keys(const Tally& other, UnixMs now) const {
+  return std::equal(sums_.upper_bound(now), sums_.end(), other.sums_.upper_bound(now),
+                    other.sums_.end());
+}
+
+std::uint64_t stored_bytes_of(const Piece& piece) {
+  const Key& key = piece.key;
+  std::uint64_t bytes = piece.rank == 0 ? key.name.size() : 0;
+  if (key.is_string()) return bytes + key.size;
+  if (key.type != kv::KeyType::kSortedSet) {
+    const auto each = key.type == kv::KeyType::kList ? kBytesPerEntry : kBytesPerNamedEntry;
+    return bytes + piece.bytes + each * piece.members();
+  }
+  for (std::size_t i = 0; i < piece.words.size(); i += 2) {
+    bytes += 2 * piece.words[i].size() + kBytesPerScoredMember;
+  }
+  return bytes;
+}
+
+}  // namespace steward::cli::importing
