@@ -41,6 +41,26 @@ TEST(Compaction, BoundsTheLogWithoutAnyCheckpoint) {
   EXPECT_EQ(holder.tree.get(spread(7)), "7" + Bytes(kValueBytes, 'v'));
 }
 
+TEST(Compaction, PaysForALargeWriteInInstalments) {
+  constexpr std::uint64_t kMebibyte = 1 << 20;
+  Holder holder(kMebibyte, 4 * kMebibyte);
+  const auto write = [&holder](std::uint64_t values, char letter) {
+    for (std::uint64_t i = 0; i < values; ++i) {
+      holder.tree.put(spread(i), std::to_string(i) + Bytes(kValueBytes, letter));
+    }
+    holder.checkpoint();
+  };
+  write(600, 'a');
+  for (const char letter : {'b', 'c', 'd', 'e', 'f', 'g'}) write(100, letter);
+  for (int call = 0; call < 12 && holder.forest->has_written(); ++call) {
+    const std::uint64_t before = holder.forest->figures().compacted;
+    holder.forest->compact();
+    EXPECT_LT(holder.forest->figures().compacted - before, 3 * kMebibyte / 2);
+  }
+  EXPECT_FALSE(holder.forest->has_written());
+  EXPECT_GT(holder.forest->figures().compacted, 2 * kMebibyte);
+}
+
 // A pass that moved every node would copy a byte for each that is written.
 TEST(Compaction, LeavesYoungNodesAlone) {
   constexpr std::uint64_t kRecords = 10'000;

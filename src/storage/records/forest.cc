@@ -20,7 +20,7 @@ constexpr std::uint64_t kStepPart = 4;
 constexpr std::size_t kMostSuspects = 1024;  // further ones are found again later
 
 // A checkpoint can write megabytes at once, and one request should not wait for as many to be
-// moved. What remains stays within a few times the most that is written between two calls.
+// moved. What remains stays within eight times the most that is written between two calls.
 std::uint64_t first_instalment(std::uint64_t written) {
   constexpr std::uint64_t kLeastInstalment = 1 << 20;
   return std::min(written, std::max(kLeastInstalment, written / 8));

@@ -79,9 +79,10 @@ class Forest {
   std::vector<Root*> roots(Scope scope);
 
   // --- disk space; not while a tree is being read or changed
-  // Moves old nodes, in proportion to what was written since the last call.
+  // Moves old nodes, in proportion to what was written. A large write takes several calls.
   void compact();
-  bool has_written() const { return written_ != written_at_compaction_; }  // since that call
+  // Returns whether compact() has yet to pay for written bytes, which may precede its last call.
+  bool has_written() const { return written_ != written_at_compaction_; }
   // One pass over all roots, `bytes` at a time, after which the tape holds no waste. True: done.
   void begin_full_pass();
   bool continue_full_pass(std::uint64_t bytes);
