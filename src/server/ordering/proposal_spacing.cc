@@ -19,13 +19,13 @@ constexpr int kLongestPausePart = 32;
 // So many proposals may follow each other at once, which spares a few clients any wait.
 std::int64_t unspaced_proposals(const OrderingConfig& ordering) { return ordering.wide_window / 4; }
 
-// A logical machine's log may be full before its window, and more proposals would then fill it
-// sooner.
+// Just before a checkpoint, a logical machine's log has room for only one interval. If that is less
+// than the window, more proposals would fill the log sooner.
 bool has_room_for_spacing(const ClusterConfig& config) {
   const OrderingConfig& ordering = config.ordering;
-  const bool has_short_log = config.wide != WideProtocol::kSteward &&
-                             ordering.wide_checkpoint_interval < ordering.wide_window;
-  return ordering.optimised && config.sites.size() > 1 && !has_short_log &&
+  const bool log_may_fill_first = config.wide != WideProtocol::kSteward &&
+                                  ordering.wide_checkpoint_interval < ordering.wide_window;
+  return ordering.optimised && config.sites.size() > 1 && !log_may_fill_first &&
          ordering.wide_window >= kLeastSpacedWindow;
 }
 

@@ -19,19 +19,19 @@ constexpr std::uint32_t kBytesOfSmallUpdate = 256;
 constexpr std::uint64_t kHighestTrustedRate = 10'000'000;
 
 // The log holds two checkpoint intervals.
-bool has_short_log(const OrderingConfig& ordering) {
+bool log_always_fills_first(const OrderingConfig& ordering) {
   return 2 * ordering.wide_checkpoint_interval <= ordering.wide_window;
 }
 
 // An update may have to wait until a checkpoint makes room in the log.
 SiteEchoes::Steps allowed_steps(const OrderingConfig& ordering) {
-  return {has_short_log(ordering) ? 4U : 3U, 48};
+  return {log_always_fills_first(ordering) ? 4U : 3U, 48};
 }
 
 // This is a full batch, or what half of the window holds if the settings allow no more.
 std::uint64_t saturating_updates(const OrderingConfig& ordering) {
-  const std::uint64_t batches =
-      has_short_log(ordering) ? ordering.wide_checkpoint_interval : (ordering.wide_window + 1) / 2;
+  const std::uint64_t batches = log_always_fills_first(ordering) ? ordering.wide_checkpoint_interval
+                                                                 : (ordering.wide_window + 1) / 2;
   const std::uint64_t in_batch = std::min(
       updates_per_proposal(ordering), std::max(1U, ordering.max_batch_bytes / kBytesOfSmallUpdate));
   return std::min<std::uint64_t>(ordering.max_batch_items, batches * in_batch);
