@@ -47,11 +47,16 @@ std::uint64_t turns_for_a_head(const EpochConfig& epoch) {
   return site::EventQueue::kOldest * epoch.site().servers.size();
 }
 
+// An acknowledgement that travels alone has a queue of its own.
+bool is_link(const WaitingQueue& queue) {
+  return queue.data && site::link_range(*queue.data).first != 0;
+}
+
 // The name of a client's queue or a link's data outlives its stamps.
 Bytes name_of(const WaitingQueue& queue) {
   if (!queue.client.empty()) return queue.client;
-  const bool is_link = queue.data && site::link_range(*queue.data).first != 0;
-  return is_link ? "link " + std::to_string(queue.data->site()) : std::to_string(queue.stamp);
+  return is_link(queue) ? "link " + std::to_string(queue.data->site())
+                        : std::to_string(queue.stamp);
 }
 
 std::size_t bytes_of_head(const WaitingQueue& queue) {
@@ -334,7 +339,7 @@ void LeaderPace::show_large(WaitingQueue queue, Head& head, ServerIndex leader) 
   show_events(queue, {box_.in_site(leader)}, true, box_);
 }
 
-// All followers together show no more than one batch.
+// All followers together show no more than one batch, apart from spare votes, which are small.
 void LeaderPace::show() {
   if (to_show_.empty()) return;
   const std::size_t share =
@@ -347,13 +352,16 @@ void LeaderPace::show() {
     std::erase_if(queue.updates, is_large);
     show_events(queue, box_.others(), true, box_);
     show_timeout(queue, box_);
-    if (!planned->second) continue;
+    const bool has_spare_votes = queue.is_spare && is_link(queue);
+    if (!planned->second && !has_spare_votes) continue;
     if (!queue.client.empty()) {
       std::vector<Bytes> updates = queue_.updates_until(queue.client, until, share);
       std::erase_if(updates, is_large);
       if (updates.size() > queue.updates.size()) send_updates(box_.others(), updates, box_);
     } else if (queue.data) {
-      for (const auto& data : queue_.data_until(queue.data->site(), until, share)) {
+      // The leader postpones spare votes when it is shown them, so they have to share one wait.
+      const std::size_t most = has_spare_votes ? epoch_.cluster.ordering.link_window / 4 : share;
+      for (const auto& data : queue_.data_until(queue.data->site(), until, most)) {
         if (data != queue.data) box_.send(box_.others(), wire::KIND_SITE_DATA, *data);
       }
     }

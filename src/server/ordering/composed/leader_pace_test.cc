@@ -1,6 +1,8 @@
 #include "server/ordering/composed/leader_pace.h"
 
 #include <algorithm>
+#include <iterator>
+#include <vector>
 
 #include "server/ordering/testing/pace_part_test.h"
 
@@ -84,8 +86,29 @@ TEST_F(LeaderPaceTest, ExcusesThePauseBetweenProposalsBeyond6Beats) {
   enqueue(update(1));
   run(36 * kBeat);
   EXPECT_EQ(debt(), 0ms);
-  run(4 * kBeat);
-  EXPECT_GT(debt(), 0ms);
+  run(51 * kBeat);  // The debt grows at each look, and those are three beats apart.
+  EXPECT_EQ(debt(), 51 * kBeat);
+}
+
+// A Byzantine peer has kept these votes from the leader, which postpones what it is shown.
+TEST_F(LeaderPaceTest, SpareVotesThatTheLeaderLacksCostItNoDebt) {
+  const SpareEvents spare(epoch_.cluster, machine_, queue_, box_);
+  queue_.forget_update(key_of(update(1)));
+  commit_first_batch();
+  for (std::uint64_t number = 1; number <= 16; ++number) enqueue(accept_of_site_1(number, 1));
+  for (const Duration end = box_.now() + 5s; !queue_.empty() && box_.now() < end;) {
+    run(1ms);
+    std::vector<step::Outgoing> shown = take_sent(wire::KIND_SITE_DATA);
+    if (shown.empty()) continue;
+    run(spare_event_wait(epoch_.cluster.timeouts));
+    std::ranges::move(take_sent(wire::KIND_SITE_DATA), std::back_inserter(shown));
+    for (const step::Outgoing& one : shown) {
+      queue_.forget_site_data(1, site::link_range(body_of<wire::SiteData>(one)).second + 1, 0);
+    }
+    order({});
+  }
+  EXPECT_TRUE(queue_.empty());
+  EXPECT_EQ(debt() / 1ms, 0);
 }
 
 TEST_F(LeaderPaceTest, ShowsASpareVoteAfterOneWaitAndChargesAfterTwo) {
