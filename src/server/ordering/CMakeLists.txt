@@ -41,5 +41,5 @@ steward_test(ordering
     composed/leader_pace_test.cc composed/leader_site_pace_test.cc composed/link_arrivals_test.cc
     composed/link_pace_test.cc composed/link_schedule_test.cc
     composed/brake_test.cc proposal_spacing_test.cc composed/spare_events_test.cc
-    steward/global_renewals_test.cc
+    steward/global_renewals_test.cc lead/fitness_test.cc
   DEPS steward_ordering HEADERS wire JOINED)

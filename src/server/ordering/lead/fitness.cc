@@ -11,6 +11,8 @@ namespace {
 // A site is slow beside another if its beat is this much longer than four of the other's.
 constexpr Duration kNoticeableBeat = 50ms;
 
+bool is_much_slower(Duration own, Duration beat) { return own > 4 * beat + kNoticeableBeat; }
+
 // Each server is asked twice within a budget, so no outdated answer can exhaust it.
 Debt::Terms terms_of_fitness(const ClusterConfig& config) {
   std::int64_t servers = 0;
@@ -33,15 +35,7 @@ Fitness::Fitness(const EpochConfig& epoch, const Beats& beats, const SiteEchoes&
 void Fitness::on_round(Duration now) {
   const Duration round = wide_question_period(epoch_.cluster);
   const bool is_worse = is_slow() || is_badly_connected();
-  // A slow site orders rarely, and the others' conditions lapse in between. Such a round does not
-  // show that the site has recovered.
-  std::uint32_t able = 0;
-  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
-    if (site != epoch_.self.site && could_lead(site, std::numeric_limits<int>::max())) ++able;
-  }
-  const bool is_undecided =
-      beats_.own_work() > kNoticeableBeat && able < epoch_.cluster.quorums().quorum();
-  if (is_worse || !is_undecided) debt_.pass(round, is_worse ? round : Duration(0));
+  if (is_worse || !is_undecided()) debt_.pass(round, is_worse ? round : Duration(0));
   worse_until_ = is_worse ? now + debt_.budget() : Duration(0);
 }
 
@@ -60,10 +54,24 @@ bool Fitness::is_slow() const {
   std::uint32_t faster = 0;
   for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
     const auto beat = echoes_.beat_of(site);
-    const bool is_faster = beat && own > 4 * *beat + kNoticeableBeat;
+    const bool is_faster = beat && is_much_slower(own, *beat);
     if (is_faster && could_lead(site, std::numeric_limits<int>::max())) ++faster;
   }
   return faster >= epoch_.cluster.quorums().quorum();
+}
+
+// A slow site orders rarely, and the others' conditions lapse in between. Such a round shows that
+// the site has recovered only if their beats do.
+bool Fitness::is_undecided() const {
+  std::uint32_t able = 0;
+  std::uint32_t faster = 0;
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    if (site == epoch_.self.site) continue;
+    if (could_lead(site, std::numeric_limits<int>::max())) ++able;
+    if (is_much_slower(beats_.own_work(), echoes_.beat_of(site).value_or(Duration(0)))) ++faster;
+  }
+  const std::uint32_t quorum = epoch_.cluster.quorums().quorum();
+  return able < quorum && faster >= quorum;
 }
 
 // A Byzantine site can feign a broken link. A better site must be far from slow, or it would give

@@ -23,6 +23,7 @@ class Fitness {
  private:
   bool could_lead(SiteId site, int most_silent_sites) const;
   bool is_slow() const;
+  bool is_undecided() const;
   bool is_badly_connected() const;
 
   const EpochConfig& epoch_;
