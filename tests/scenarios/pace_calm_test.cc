@@ -305,6 +305,20 @@ TEST_F(PaceIsCalm, WhileTheWindowsForBodiesGrowOnLongLinks) {
   expect_nobody_replaced();
 }
 
+// Each new representative has new windows, so one replacement would cause the next.
+TEST_F(PaceIsCalm, WhileTheWindowsForBodiesGrowUnderTheStewardProtocol) {
+  ClusterConfig config = test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward);
+  config.topology.wide.latency = 300ms;
+  WorldOptions options = with_users(45);
+  options.workload.payload_bytes = 2500;
+  for (const std::uint32_t version : {8U, Rules::newest().number()}) {
+    options.rules = version;
+    begin(config, options);
+    run(14s);
+    expect_nobody_replaced();
+  }
+}
+
 // A forwarder loses a whole window, as when its connections are reset.
 TEST_F(PaceIsCalm, AfterAShortLossOnABusyLink) {
   ClusterConfig config = test_cluster(3, 3, LocalProtocol::kPaxos);

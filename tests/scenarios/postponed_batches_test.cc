@@ -1,5 +1,5 @@
 // A leader spaces its proposals, and begins no batch for what decides nothing
-// (docs/protocols/sites.md#when-a-batch-begins). Each test runs version 8 as a control.
+// (docs/protocols/sites.md#when-a-batch-begins). Version 8 serves as a control.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "pace_case.h"
+#include "reconfiguration.h"
 
 namespace steward::sim {
 namespace {
@@ -17,17 +18,18 @@ class PostponedBatches : public PaceCase {
   static constexpr std::uint32_t kVersionWithoutPostponement = 8;
 
   // Returns the longest wait of the leader site's clients, who write again as soon as they can.
+  // On these links, the pause between proposals exceeds the allowance of a local leader.
   double round_trips_for_a_write(ClusterConfig config, bool postpones) {
-    constexpr Duration kLatency = 150ms;
+    constexpr Duration kLatency = 300ms;
     config.topology.wide.latency = kLatency;
     WorldOptions options = with_users(90);
     if (!postpones) options.rules = kVersionWithoutPostponement;
     begin(config, options);
-    run(2s);
+    run(5s);  // The windows for bodies grow meanwhile.
     const std::vector<Duration>& latencies = world_->clients(0).update_latencies();
     const std::size_t before = latencies.size();
-    run(2s);
-    if (postpones) expect_calm();
+    run(4s);
+    expect_calm();
     EXPECT_GT(latencies.size(), before + 100);
     Duration longest{0};
     for (std::size_t i = before; i < latencies.size(); ++i)
@@ -67,6 +69,33 @@ TEST_F(PostponedBatches, KeepTheWindowOpenUnderTheStewardProtocol) {
 TEST_F(PostponedBatches, LeaveALoneWriteAboutFourLocalBatches) {
   EXPECT_LT(batches_for_a_write(true), 4.5);
   EXPECT_GT(batches_for_a_write(false), 6);
+}
+
+TEST_F(PostponedBatches, BlameNobodyAtARaiseOrAChangeAndEndWithTheLoad) {
+  for (ClusterConfig config : {test_cluster(3, 3, LocalProtocol::kTrusted),
+                               test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward),
+                               test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft)}) {
+    config.topology.wide.latency = 300ms;
+    WorldOptions options = with_users(24);
+    options.rules = kVersionWithoutPostponement;
+    begin(config, options);
+    (void)take_probe_counts();
+    world_->inject(RaiseRules{0});
+    run(6s);
+    EXPECT_GT(take_probe_counts().at("leader spaces its proposals"), 0U);
+    expect_calm();
+
+    world_->reconfigurer().change(adding_client("later"));
+    ASSERT_TRUE(run_until([this] { return world_->reconfigurer().is_idle(); }, 30s));
+    ASSERT_EQ(world_->chain().current().number, 1U);
+    EXPECT_GT(latencies_in(6s).size(), 24U);
+    world_->stop_clients();
+    run(5s);
+    const Sequence batches = local_batches();
+    run(5s);
+    EXPECT_EQ(local_batches(), batches);
+    expect_calm();
+  }
 }
 
 }  // namespace

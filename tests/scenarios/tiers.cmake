@@ -84,7 +84,7 @@ set(ci_scenarios
   PaceFromVersion7.LeavesNoServerAloneWhoseTermEndedJustBeforeTheRaise
   PaceIsCalm.WhenAByzantineServerUrgesOneImpatientServerToLeave
   PaceIsCalm.WhenAWholeSiteIsAwayForLessThanTheLinkTimeout
-  PaceIsCalm.WhileTheWindowsForBodiesGrowOnLongLinks
+  PaceIsCalm.WhileTheWindowsForBodiesGrow*
   PaceIsCalm.WithSlowDisksInThreeSites
   PaceIsCalm.WithTwelveServersOnTwoCores
   PaceOfEntry.*
@@ -100,6 +100,7 @@ set(ci_scenarios
   PaceOfLinks.ReplacesASlowForwarder
   PaceOfLinks.ReplacesASlowForwarderBetweenPaxosSites
   PaceOfLinks.ReplacesASlowPeer
+  PostponedBatches.BlameNobody*
   PostponedBatches.KeepTheWindowOpenOnLongLinks
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.AMinorityOfSitesWritesNothingAndIsReadFrom

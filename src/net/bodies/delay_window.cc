@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "wire/body_window.h"
 #include "wire/windows.h"
 
 namespace steward::bodies {
 namespace {
 
-constexpr std::size_t kFirstWindowBytes = 32 << 10;
 constexpr std::size_t kLeastWindowBytes = 8 << 10;
 constexpr std::size_t kMaxWindowBytes = 64 << 20;
 constexpr Duration kRecent = 10s;
@@ -22,7 +22,8 @@ constexpr int kRiseDivisor = 100;
 // trip. A first burst would wait several round trips for the window to grow so far.
 std::size_t first_window_bytes(const Options& options) {
   constexpr std::size_t kUsualBufferBytes = 4 * wire::kBaseWindowBytes;
-  return kFirstWindowBytes + std::max(options.buffer_bytes, kUsualBufferBytes) - kUsualBufferBytes;
+  return wire::kFirstBodyWindowBytes + std::max(options.buffer_bytes, kUsualBufferBytes) -
+         kUsualBufferBytes;
 }
 
 }  // namespace

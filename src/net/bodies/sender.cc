@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "wire/body_window.h"
 
 namespace steward::bodies {
 namespace {
@@ -13,8 +14,6 @@ namespace {
 constexpr Duration kQuickQueueing = 500ms;
 // Another server has probably sent an older body already, unless it has waited in a steady stream.
 constexpr Duration kFreshFor = 500ms;
-// Marks and their answers take less than a hundredth of a link.
-constexpr std::size_t kBytesPerMark = 16 << 10;
 constexpr Duration kMarkInterval = 250ms;
 constexpr std::size_t kMaxMarks = 4096;
 
@@ -84,7 +83,7 @@ void Sender::transmit(Duration now, FramePtr frame, Output& out) {
   out.sends.push_back({peer_, std::move(frame)});
   sent_ += bytes;
   transmitted_at_ = now;
-  if (sent_ - marked_ >= kBytesPerMark) send_mark(now, bytes, out);
+  if (sent_ - marked_ >= wire::kBytesBetweenMarks) send_mark(now, bytes, out);
 }
 
 // Frames before the oldest unanswered mark may have arrived long ago, so they are not in flight.

@@ -18,7 +18,7 @@ steward_library(ordering
     pace/slow_holders.cc pace/timeline.cc
     composed/leader_pace.cc composed/leader_site_pace.cc composed/link_arrivals.cc
     composed/link_pace.cc composed/link_schedule.cc composed/brake.cc
-    proposal_spacing.cc composed/spare_events.cc
+    proposal_spacing.cc composed/spare_events.cc pace/offer_credit.cc
   DEPS steward_verify steward_config HEADERS wire JOINED)
 steward_test(ordering
   SOURCES awaited_test.cc recovery/births_test.cc empty_batches_test.cc evidence_keeper_test.cc
@@ -41,5 +41,5 @@ steward_test(ordering
     composed/leader_pace_test.cc composed/leader_site_pace_test.cc composed/link_arrivals_test.cc
     composed/link_pace_test.cc composed/link_schedule_test.cc
     composed/brake_test.cc proposal_spacing_test.cc composed/spare_events_test.cc
-    steward/global_renewals_test.cc lead/fitness_test.cc
+    steward/global_renewals_test.cc lead/fitness_test.cc pace/offer_credit_test.cc
   DEPS steward_ordering HEADERS wire JOINED)

@@ -1,7 +1,6 @@
 #include "server/ordering/composed/link_pace.h"
 
 #include <algorithm>
-#include <bit>
 #include <functional>
 #include <tuple>
 #include <utility>
@@ -18,23 +17,6 @@ constexpr Duration kLongestCoveredTime = Timeline::kRemembered - 1s;
 constexpr Duration kAnswerIsAwaitedFor = 1s;
 constexpr std::int64_t kBeatsBetweenQuestions = 100;
 constexpr Duration kRarestQuestions = 750ms;
-
-// A pair first offers the bodies beyond its window, which about doubles in each round trip
-// (docs/protocols/bodies.md#sending). It also offers what it repeats after a loss. A faulty pair
-// can raise both arguments, so both have limits.
-Duration time_for_offers(std::uint64_t bytes, Duration round_trip) {
-  constexpr std::uint64_t kFirstWindowBytes = 32 << 10;
-  constexpr std::uint64_t kMostBytes = 4 << 20;
-  // A forwarder repeats its oldest messages at two timeouts, and then the others.
-  constexpr std::int64_t kRoundsOfRepeats = 3;
-  // The window also counts what has arrived since its last mark.
-  constexpr std::uint64_t kBytesBetweenMarks = 16 << 10;
-  const std::uint64_t windows =
-      std::min(bytes + kBytesBetweenMarks, kMostBytes) / kFirstWindowBytes;
-  if (windows == 0) return Duration(0);
-  const auto doublings = static_cast<std::int64_t>(std::bit_width(windows));
-  return (doublings + kRoundsOfRepeats) * std::min<Duration>(round_trip, 1s);
-}
 
 }  // namespace
 
@@ -98,7 +80,7 @@ void LinkPace::follow_pair(SiteId site, Outgoing& link) {
   for (Witness& witness : link.witnesses) {
     witness.debt.on_replaced(was_slow);
     witness.asked = 0;
-    witness.forgiven = Duration(0);
+    witness.offers = {};
   }
 }
 
@@ -153,15 +135,9 @@ void LinkPace::on_answer(ServerId from, const wire::LinkAnswer& answer) {
   const Duration missed = std::min<std::uint32_t>(answer.missed(), kSamples) * witness.step;
   const Duration late = std::max(missed - outage, Duration(0));
   const Duration for_offers = time_for_offers(link->second.most_bytes, std::min(took, before));
-  const Duration forgiven = std::clamp(for_offers - witness.forgiven, Duration(0), late);
+  const Duration forgiven = witness.offers.forgive(late, for_offers);
   if (forgiven > Duration(0)) probe<"a pair is forgiven the round trips of offers">();
-  witness.forgiven += forgiven;
-  // The same time never repays both, so a faulty pair gains nothing in the long run.
-  if (late == Duration(0) && witness.debt.amount() == Duration(0)) {
-    const auto repaid =
-        std::chrono::duration_cast<Duration>(witness.span * Debt::Terms().repayment);
-    witness.forgiven -= std::min(witness.forgiven, repaid);
-  }
+  if (late == Duration(0)) witness.offers.repay(witness.span, witness.debt);
   witness.debt.pass(witness.span, late - forgiven);
 }
 

@@ -13,6 +13,7 @@
 #include "server/ordering/composed/timeout_votes.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/pace/debt.h"
+#include "server/ordering/pace/offer_credit.h"
 #include "server/ordering/shared_parts.h"
 #include "server/step/timer.h"
 
@@ -44,7 +45,7 @@ class LinkPace {
     Duration span{0};                         // So much time lay between the last two questions.
     std::optional<Duration> round_trip = {};  // of the last answer
     bool was_silent = false;                  // It has not answered the question before this one.
-    Duration forgiven{0};                     // for offers, and not yet repaid
+    OfferCredit offers = {};
   };
   struct Outgoing {
     LinkSchedule schedule;

@@ -43,15 +43,25 @@ RepresentativePace::RepresentativePace(const EpochConfig& epoch, UpdateWaits& wa
 // Lateness that recurs within an allowance counts as unbroken. A few clients spend most of each
 // wait within the allowance, so a representative that is always a little late would otherwise stay
 // long.
-void RepresentativePace::Account::pass(Duration time, bool is_overdue, Duration allowance) {
+void RepresentativePace::Account::pass(Duration time, bool is_overdue, Duration allowance,
+                                       Duration for_offers) {
   if (!is_overdue) {
     if (punctual) *punctual += time;
+    offers.repay(time, debt);
     return debt.pass(time, Duration(0));
   }
   if (punctual && *punctual <= allowance + time) time += *punctual;
   punctual = Duration(0);
-  debt.pass(time, time);
-  charged += time;
+  // On short links the budget has room for the offers, and credit would only help an attacker.
+  const Duration late = time - offers.forgive(time, for_offers - debt.budget() / 2);
+  if (late < time) probe<"a representative is forgiven the round trips of offers">();
+  debt.pass(late, late);
+  charged += late;
+}
+
+void RepresentativePace::Account::on_replaced(bool for_slowness) {
+  debt.on_replaced(for_slowness);
+  offers = {};
 }
 
 // --- inputs
@@ -91,7 +101,7 @@ void RepresentativePace::on_site_view(SiteId site, View view) {
   if (found == others_.end() || view <= found->second.view) return;
   OtherSite& other = found->second;
   other.view = view;
-  other.account.debt.on_replaced(other.account.debt.is_impatient());
+  other.account.on_replaced(other.account.debt.is_impatient());
   if (shared_.lead.was_moved(site, view - 1)) return;
   const Duration now = box_.now();
   if (now - other.answers_since.value_or(now) < epoch_.cluster.timeouts.view_change) return;
@@ -129,6 +139,7 @@ void RepresentativePace::on_executed(const BatchExecutor::NewUpdates& executed) 
   waits_.on_batches(executed.batches);
   load_.updates += executed.updates;
   load_.bytes += executed.bytes;
+  traffic_.bytes += executed.bytes;
   const Duration travel = 2 * shared_.transit.times().across(executed.bytes);
   const auto refund = [travel](Account& account) {
     account.debt.refund(std::min(std::exchange(account.charged, Duration(0)), travel));
@@ -169,7 +180,15 @@ Duration RepresentativePace::excused_pause(Duration allowance) const {
   return std::max(shared_.spacing.pause_for(allowance) - unexcused, Duration(0));
 }
 
+// The round trip to this server's own site is zero, and so is the result.
+Duration RepresentativePace::time_for_offers_with(SiteId site) const {
+  const auto round_trip = shared_.site_echoes.with_site(site, {1, 0});
+  return time_for_offers(traffic_.most_bytes, round_trip.value_or(Duration(0)));
+}
+
 void RepresentativePace::follow_load(Duration allowance) {
+  if (box_.now() - traffic_.since > allowance) traffic_ = {box_.now(), 0, traffic_.most_bytes};
+  traffic_.most_bytes = std::max(traffic_.most_bytes, traffic_.bytes);
   const OrderingConfig& ordering = epoch_.cluster.ordering;
   std::uint64_t bytes = ordering.max_batch_bytes / 2;
   if (const std::uint64_t rate = shared_.transit.times().rate(); rate != 0) {
@@ -246,7 +265,9 @@ void RepresentativePace::judge_own_site(Duration allowance, Duration passed) {
   const bool waits_for_others =
       lacks_accept(std::nullopt, echoes.with_quorum(kAcceptAllowance).value_or(allowance));
   Account& account = leads() ? as_leader_ : as_follower_;
-  if (!waits_for_others) account.pass(passed, is_late, allowance);
+  // Both the update and its Proposal may be offered, and each of their senders has its own window.
+  const Duration for_offers = 2 * time_for_offers_with(leader_.site);
+  if (!waits_for_others) account.pass(passed, is_late, allowance, for_offers);
   if (account.debt.is_impatient()) complain();
 }
 
@@ -261,7 +282,7 @@ void RepresentativePace::judge_other_site(SiteId site, OtherSite& other, Duratio
   if (!other.answers_since) other.answers_since = now;
   const Duration since = std::max(excused_at_, *other.answers_since);
   const bool is_late = now - since > *allowance && lacks_accept(site, *allowance);
-  other.account.pass(passed, is_late, *allowance);
+  other.account.pass(passed, is_late, *allowance, time_for_offers_with(site));
   if (!other.account.debt.is_impatient()) return;
   if (now - other.complained_at < kLookAtRepresentativeRarely) return;
   other.complained_at = now;
@@ -306,14 +327,15 @@ void RepresentativePace::follow_views(const Position& now) {
     probe<"slow representative replaced">();
     shared_.slow_holders.count(wire::ROLE_LEADER, epoch_.self.site, server);
   }
-  as_leader_.debt.on_replaced(was_slow && leads());
-  as_follower_.debt.on_replaced(was_slow && !leads());
+  as_leader_.on_replaced(was_slow && leads());
+  as_follower_.on_replaced(was_slow && !leads());
   for (auto& [site, other] : others_) {
-    other.account.debt.on_replaced(false);
+    other.account.on_replaced(false);
     other.answers_since.reset();
     other.replacements = 0;
   }
   excused_at_ = box_.now();
+  traffic_ = {};
   aru_before_term_ = now.core.aru;
   if (old.global != views_.global) rounds_.clear();
   undelivered_.reset();

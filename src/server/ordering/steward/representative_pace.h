@@ -9,6 +9,7 @@
 #include <set>
 
 #include "server/ordering/pace/debt.h"
+#include "server/ordering/pace/offer_credit.h"
 #include "server/ordering/shared_parts.h"
 #include "server/ordering/steward/batch_executor.h"
 #include "server/ordering/steward/update_waits.h"
@@ -46,8 +47,10 @@ class RepresentativePace {
     Debt debt;
     Duration charged{0};                    // since the last new update
     std::optional<Duration> punctual = {};  // This time has passed since something was overdue.
+    OfferCredit offers = {};
 
-    void pass(Duration time, bool is_overdue, Duration allowance);
+    void pass(Duration time, bool is_overdue, Duration allowance, Duration for_offers);
+    void on_replaced(bool for_slowness);
   };
   struct OtherSite {
     Account account;  // Its representative is charged for late Accepts.
@@ -64,6 +67,12 @@ class RepresentativePace {
     Duration travel{0};  // of its batch, and of those before it that were still under way
     std::set<SiteId> accepted;
   };
+  // The bytes of new updates in one allowance are about those that are in flight on a link.
+  struct Traffic {
+    Duration since{0};
+    std::uint64_t bytes = 0;
+    std::uint64_t most_bytes = 0;  // in any allowance of the present term
+  };
   struct Undelivered {
     Sequence sequence = 0;
     Duration since{0};
@@ -76,6 +85,7 @@ class RepresentativePace {
   void follow_deliveries(Sequence aru);
   bool lacks_delivery(Duration before, Duration allowance);
   Duration excused_pause(Duration allowance) const;
+  Duration time_for_offers_with(SiteId site) const;
   void follow_load(Duration allowance);
   void on_site_view(SiteId site, View view);
   // Returns whether a Proposal has waited too long for that site, or for any if none is given.
@@ -101,6 +111,7 @@ class RepresentativePace {
   Account as_follower_;
   Duration excused_at_{0};          // All waits began anew then.
   BatchExecutor::NewUpdates load_;  // since the cluster was last found saturated
+  Traffic traffic_;
   Duration complaints_end_{0};
 
   // The highest Proposal and Accept that have arrived other than by reconciliation.

@@ -1,6 +1,8 @@
 #include "server/ordering/steward/representative_pace.h"
 
 #include <functional>
+#include <map>
+#include <utility>
 
 #include "server/ordering/testing/part_test.h"
 
@@ -44,8 +46,13 @@ class RepresentativePaceTest : public PartTest {
       answer.mutable_echo_answer()->set_id(message.echo().id());
       for (const ServerId to : sent.to) {
         if (message.has_impatient()) complained_to_.insert(to.site);
-        if (message.has_echo() && to.site != silent_) pace_.on_message(to, answer, now_.core);
+        if (!message.has_echo() || to.site == silent_) continue;
+        answers_.emplace(box_.now() + (to.site == 1 ? 0ms : round_trip_), std::pair(to, answer));
       }
+    }
+    while (!answers_.empty() && answers_.begin()->first <= box_.now()) {
+      const auto [from, answer] = answers_.extract(answers_.begin()).mapped();
+      pace_.on_message(from, answer, now_.core);
     }
   }
   // Each period of the timer takes 20 ms, and other sites are asked in each.
@@ -67,6 +74,8 @@ class RepresentativePaceTest : public PartTest {
   using Sites = std::set<SiteId>;
   Sites complained_to_;
   std::optional<SiteId> silent_;
+  Duration round_trip_{0};  // to the other sites
+  std::multimap<Duration, std::pair<ServerId, wire::PaceMessage>> answers_;
   RepresentativePace::Position now_;
   SharedParts shared_{epoch_, {}, false, {}, box_};
   UpdatePool pool_{epoch_, state_, shared_.window, shared_.transit, box_};
@@ -86,6 +95,46 @@ TEST_F(RepresentativePaceTest, ComplainsAfterItsBudgetAndAsksForAViewWhileItsSit
   EXPECT_TRUE(pace_.finish_step(now_));
   box_.set_time(box_.now() + 1s);
   EXPECT_FALSE(pace_.finish_step(now_));
+}
+
+// With beats of 2 ms, the allowance is 696 ms, and the leader may pause for 58 ms.
+TEST_F(RepresentativePaceTest, ExcusesThePauseBetweenProposalsBeyond12Beats) {
+  round_trip_ = 600ms;
+  shared_.spacing.follow({Rules::newest()});
+  run(2s);
+  submit();
+  run(720ms);
+  EXPECT_EQ(debt(), 0ms);
+  run(kLook);
+  EXPECT_EQ(debt(), kLook);
+}
+
+TEST_F(RepresentativePaceTest, ExcusesNoPauseInVersion8) {
+  round_trip_ = 600ms;
+  shared_.spacing.follow({Rules(8)});
+  run(2s);
+  submit();
+  run(700ms);
+  EXPECT_EQ(debt(), kLook);
+}
+
+// The update is late throughout each term, and its two crossings may need 800 ms each for offers.
+// Half of the budget covers 1,250 ms of that.
+TEST_F(RepresentativePaceTest, ForgivesEachTermItsOffersOnlyOnceAndOnlyUnderLoad) {
+  round_trip_ = 200ms;
+  run(1s);
+  submit();
+  run(1s);
+  const auto debt_in_term = [this](std::uint64_t bytes) {
+    ++now_.core.leader.server;
+    run(40ms);
+    pace_.on_executed({1, 1, bytes});
+    run(1960ms);
+    return debt() / 1ms;
+  };
+  EXPECT_EQ(debt_in_term(20'000), 1650);
+  EXPECT_EQ(debt_in_term(20'000), 1650);
+  EXPECT_EQ(debt_in_term(10'000), 2000);
 }
 
 TEST_F(RepresentativePaceTest, ANewLeaderEndsTheDebt) {
