@@ -8,7 +8,8 @@ install(FILES packaging/sysusers.conf DESTINATION lib/sysusers.d RENAME steward.
 install(DIRECTORY packaging/monitoring DESTINATION share/steward COMPONENT steward)
 install(DIRECTORY docs examples DESTINATION share/doc/steward COMPONENT steward)
 install(SCRIPT cmake/link_moved_pages.cmake COMPONENT steward)
-install(FILES README.md DESTINATION share/doc/steward COMPONENT steward)
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md DESTINATION share/doc/steward
+  COMPONENT steward)
 
 install(TARGETS steward_public_client steward_public_server steward_public_sim EXPORT steward
   LIBRARY DESTINATION lib COMPONENT steward NAMELINK_COMPONENT libsteward-dev)

@@ -176,8 +176,8 @@ inline bool may_carry_padding(bool is_detoured, bool is_relayed_state) {
   return is_detoured || is_relayed_state;
 }
 
-// "A faulty holder can buy more time" under heavy load, so the check of pace stays below
-// saturation. A batch holds its place in the window for up to four crossings, and the check's
+// "A faulty leader or forwarder can buy more time" under heavy load, so the check of pace stays
+// below saturation. A batch holds its place in the window for up to four crossings, and the check's
 // updates may use half of the window.
 inline Duration pause_below_saturation(Duration crossing, std::uint32_t updates_in_window) {
   return 8 * crossing / updates_in_window;

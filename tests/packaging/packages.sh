@@ -15,6 +15,9 @@ done
 zgrep repair /usr/share/man/man1/steward-server.1.gz
 zgrep executors /usr/share/man/man1/steward-trusted.1.gz
 zgrep ceremony /usr/share/man/man7/steward-keys.7.gz
+zgrep -i "common questions" /usr/share/man/man7/steward.7.gz
+# The manual links to these pages, so they must keep their names and stay uncompressed.
+ls /usr/share/doc/steward/{README,CHANGELOG,CONTRIBUTING,SECURITY,docs/README}.md
 # The names of earlier releases lead to the pages that have taken in their subjects.
 zgrep Prometheus /usr/share/man/man7/steward-monitoring.7.gz
 grep BLink /usr/share/doc/steward/docs/protocols/blink.md
