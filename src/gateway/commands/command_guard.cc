@@ -19,6 +19,15 @@ std::optional<Credentials> credentials_in(const ParsedCommand& parsed) {
   return login == nullptr ? std::nullopt : login->credentials(parsed.command);
 }
 
+// A word such as "+select|0" treats the number of a database like a subcommand.
+bool allows_named_database(const kv::Permit& permit, const ParsedCommand& parsed) {
+  if (!parsed.row.has(Trait::kNamesDatabase)) return false;
+  kv::CommandSpec narrowed = *parsed.row.spec;
+  const std::string name = std::string(narrowed.name) + "|" + parsed.command.args(1);
+  narrowed.name = name;
+  return kv::allows_one_database("+" + name) && !permit.check({narrowed, parsed.command});
+}
+
 }  // namespace
 
 bool CommandGuard::must_wait(const ParsedCommand& parsed) {
@@ -74,7 +83,7 @@ std::optional<std::string> CommandGuard::check_rules(const ParsedCommand& parsed
       refusal = kv::check_permission(permit, verb->topic(command.args(i), session_.login));
     }
   }
-  if (!refusal) return std::nullopt;
+  if (!refusal || allows_named_database(permit, parsed)) return std::nullopt;
   shared_.acl_log.add(*refusal, user_name(session_.login), session_,
                       session_.transaction.is_open());
   return kv::error_of(*refusal);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
+#include "crypto/password_hash.h"
 #include "service/request/glob.h"
 #include "service/request/words.h"
 #include "wire/limits.h"
@@ -66,7 +68,7 @@ Status add_channel_pattern(AccessRule& rule, BytesView glob) {
   return {};
 }
 
-Status add_command_word(AccessRule& rule, std::string_view word) {
+Status add_command_word(AccessRule& rule, std::string_view word, Rules version) {
   const std::string name(word.substr(1));
   if (name == "@all") {
     rule.clear_commands();
@@ -74,6 +76,8 @@ Status add_command_word(AccessRule& rule, std::string_view word) {
     if (!category_called(name.substr(1))) {
       return bad_input("there is no such category: ACL CAT lists them");
     }
+  } else if (version.has(Feature::kImportedRules) && allows_one_database(word)) {
+    probe<"rule allows one database">();
   } else if (name.empty() ||
              name.find_first_not_of("abcdefghijklmnopqrstuvwxyz|-_") != Bytes::npos) {
     return bad_input("this is not the name of a command");
@@ -84,19 +88,21 @@ Status add_command_word(AccessRule& rule, std::string_view word) {
   return {};
 }
 
-Status add_password(AccessRule& rule, BytesView hash) {
-  if (credential_of(hash).empty()) {
+Status add_password(AccessRule& rule, BytesView hash, Rules version) {
+  const bool is_imported = hash.ends_with(crypto::kImportedHashSuffix);
+  if (credential_of(hash).empty() || (is_imported && !version.has(Feature::kImportedRules))) {
     return bad_input("this is not an Argon2id hash of Steward's: give the password itself");
   }
   remove_word(*rule.mutable_passwords(), hash);
   if (rule.passwords_size() == kMaxPasswords) return bad_input("a user has at most 4 passwords");
+  if (is_imported) probe<"password hash imported">();
   rule.add_passwords(Bytes(hash));
   rule.set_nopass(false);
   return {};
 }
 
-Status apply_login_word(AccessRule& rule, BytesView word, std::string_view lower) {
-  if (word.starts_with('#')) return add_password(rule, word.substr(1));
+Status apply_login_word(AccessRule& rule, BytesView word, std::string_view lower, Rules version) {
+  if (word.starts_with('#')) return add_password(rule, word.substr(1), version);
   if (word.starts_with('!')) {
     if (remove_word(*rule.mutable_passwords(), word.substr(1))) return {};
     return bad_input("the user has no such password");
@@ -140,21 +146,21 @@ const AccessRule& open_rule() {
   return rule;
 }
 
-Status apply_word(AccessRule& rule, BytesView word, bool of_client) {
+Status apply_word(AccessRule& rule, BytesView word, bool of_client, Rules version) {
   if (word.starts_with('~') || word.starts_with('%')) return add_key_pattern(rule, word);
   if (word.starts_with('&')) return add_channel_pattern(rule, word.substr(1));
   if (word.starts_with('(')) return bad_input("Steward does not support selectors");
   const std::string lower = lower_case(word);
-  if (word.starts_with('+') || word.starts_with('-')) return add_command_word(rule, lower);
+  if (word.starts_with('+') || word.starts_with('-')) return add_command_word(rule, lower, version);
   if (word.starts_with('#') || word.starts_with('!') ||
       has_word("on off nopass resetpass", lower)) {
     if (of_client) return bad_input("only users log in, so the rule of a key cannot have this");
-    return apply_login_word(rule, word, lower);
+    return apply_login_word(rule, word, lower, version);
   }
   if (lower == "allkeys") return add_key_pattern(rule, "~*");
   if (lower == "allchannels") return add_channel_pattern(rule, "*");
-  if (lower == "allcommands") return add_command_word(rule, "+@all");
-  if (lower == "nocommands") return add_command_word(rule, "-@all");
+  if (lower == "allcommands") return add_command_word(rule, "+@all", version);
+  if (lower == "nocommands") return add_command_word(rule, "-@all", version);
   if (lower == "resetkeys") {
     rule.clear_keys();
   } else if (lower == "resetchannels") {
@@ -167,10 +173,19 @@ Status apply_word(AccessRule& rule, BytesView word, bool of_client) {
   return {};
 }
 
+bool allows_one_database(std::string_view word) {
+  constexpr std::string_view kStart = "+select|";
+  return word.starts_with(kStart) && word != kStart &&
+         word.find_first_not_of("0123456789", kStart.size()) == std::string_view::npos;
+}
+
 BytesView credential_of(BytesView password_hash) {
   constexpr BytesView kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
   if (!password_hash.starts_with(kPasswordHashPrefix)) return {};
-  const BytesView rest = password_hash.substr(kPasswordHashPrefix.size());
+  BytesView rest = password_hash.substr(kPasswordHashPrefix.size());
+  if (rest.ends_with(crypto::kImportedHashSuffix)) {
+    rest.remove_suffix(crypto::kImportedHashSuffix.size());
+  }
   const bool is_sound = rest.size() == kSaltDigits + 1 + kHashDigits && rest[kSaltDigits] == '$' &&
                         rest.find_first_not_of(kDigits) == rest.find_last_not_of(kDigits);
   return is_sound ? rest.substr(0, kSaltDigits) : BytesView();

@@ -1,5 +1,5 @@
 // One rule in Redis' ACL syntax: how words change it, and what it allows. All functions are pure.
-// What they accept is part of Feature::kPermissions.
+// What they accept is part of Feature::kPermissions and Feature::kImportedRules.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +27,11 @@ const AccessRule& open_rule();
 
 // Applies one word of ACL SETUSER. Passwords come as "#hash" and "!hash" only. The names of
 // commands are not checked, because servers do not know those that gateways answer.
-Status apply_word(AccessRule& rule, BytesView word, bool of_client);
+Status apply_word(AccessRule& rule, BytesView word, bool of_client,
+                  Rules version = Rules::newest());
+
+// Whether a word in lower case is like "+select|0", which allows SELECT for one database only.
+bool allows_one_database(std::string_view word);
 
 // The part of a hash that stands in Login.credential. It is empty if the hash is malformed.
 BytesView credential_of(BytesView password_hash);

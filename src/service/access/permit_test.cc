@@ -187,6 +187,49 @@ TEST_F(Permissions, ALoginLastsAsLongAsItsPasswordAndNeverWidensTheKeysRule) {
   EXPECT_EQ(run("gateway", "GET own:a"), "NOAUTH");
 }
 
+TEST_F(Permissions, AnImportedHashTakesThePasswordAndNotItsDigest) {
+  const crypto::Digest digest = crypto::sha256("one");
+  const Bytes hash = *crypto::import_password_digest(digest);
+  EXPECT_TRUE(crypto::is_password_of(hash, "one"));
+  EXPECT_FALSE(crypto::is_password_of(hash, digest.view()));
+  EXPECT_FALSE(crypto::is_imported_from(*crypto::hash_password(digest.view()), digest));
+  set_rule(false, "ann", "on +get ~* #" + hash);
+  restart();
+  EXPECT_EQ(run_as("ann", credential_of(hash), "GET own:a"), "1");
+  EXPECT_EQ(run_as("ann", "", "GET own:a"), "NOPERM");
+}
+
+TEST_F(Permissions, ImportedRulesNeedVersion9) {
+  const Bytes hash = *crypto::import_password_digest({});
+  for (const Rules version : {Rules(8), Rules::newest()}) {
+    const bool imports = version.has(Feature::kImportedRules);
+    store_ = new_store(version);
+    for (const Bytes& word : Lines{"#" + hash, "+select|0"}) {
+      EXPECT_EQ(send("operator", editing_rule(false, "ann", word)).has_rules(), imports) << word;
+    }
+    for (const Bytes& word : Lines{"#" + hash + "$sha256", "-select|0", "+get|0"}) {
+      EXPECT_FALSE(send("operator", editing_rule(false, "ann", word)).has_rules()) << word;
+    }
+    set_rule(false, "ann", "on nopass ~* +@all");
+    set_rule(false, "default", "off");
+    set_rule(true, "gateway", "~own:* +@all");
+    const auto replace_users = [this](const Bytes& words) {
+      Request request = editing_rule(false, "bob", words);
+      auto order = decoded_as<RulesOrder>(request.rules_order());
+      order.set_replaces_users(true);
+      request.set_rules_order(order.SerializeAsString());
+      return send("operator", request).has_rules();
+    };
+    EXPECT_FALSE(replace_users("what"));
+    EXPECT_EQ(run_as("ann", "", "GET own:a"), "nil");
+    EXPECT_TRUE(replace_users("on nopass ~* +@all"));
+    EXPECT_EQ(run_as("ann", "", "GET own:a"), imports ? "NOPERM" : "nil");
+    EXPECT_EQ(run_as("bob", "", "GET own:a"), "nil");
+    EXPECT_EQ(run_as("bob", "", "GET secret"), "NOPERM");
+    EXPECT_EQ(run("gateway", "GET own:a"), "NOAUTH");
+  }
+}
+
 TEST_F(Permissions, OnlyAKeyThatMayLogUsersInIsToldOfThem) {
   set_rule(false, "ann", "on nopass");
   const auto shown = [this] {
@@ -231,7 +274,7 @@ TEST_F(Permissions, AnOwnSnapshotNeedsNoChoiceOnlyIfTheRulesAreNoWider) {
     RulesOrder order;
     order.ParseFromString(editing_rule(name == "gateway", name, words).rules_order());
     order.mutable_edits(0)->set_removes(words == "delete");
-    EXPECT_TRUE(table.follow(order).ok()) << words;
+    EXPECT_TRUE(table.follow(order, Rules::newest()).ok()) << words;
     return table;
   };
   RuleTable snapshot = edited({}, "gateway", "~a:* %R~b &c:* +@read +set -keys");

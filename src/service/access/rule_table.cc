@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "service/request/glob.h"
 #include "service/request/words.h"
 #include "wire/limits.h"
@@ -39,6 +40,10 @@ Status check_size(const AccessRule& rule) {
     return bad_input("at most 128 bytes of a rule's patterns may follow a star: use prefixes");
   }
   return {};
+}
+
+bool replaces_users(const RulesOrder& order, Rules cluster_version) {
+  return order.replaces_users() && cluster_version.has(Feature::kImportedRules);
 }
 
 std::string shown_word(BytesView word) {
@@ -115,10 +120,14 @@ RuleTable::RuleTable(const RuleSet& rules) : version_(rules.version()) {
   if (rules.has_own()) clients_[""] = rules.own();
 }
 
-Status RuleTable::follow(const RulesOrder& order) {
+Status RuleTable::follow(const RulesOrder& order, Rules cluster_version) {
   RuleTable next = *this;
+  if (replaces_users(order, cluster_version)) {
+    probe<"all users replaced">();
+    std::erase_if(next.users_, [](const auto& user) { return user.first != kDefaultUser; });
+  }
   for (const RuleEdit& edit : order.edits()) {
-    if (Status status = next.apply(edit); !status) return status;
+    if (Status status = next.apply(edit, cluster_version); !status) return status;
   }
   if (next.whole().ByteSizeLong() > kMaxBytes) {
     return bad_input("the rules would exceed 1 MiB together: delete some");
@@ -129,7 +138,7 @@ Status RuleTable::follow(const RulesOrder& order) {
   return {};
 }
 
-Status RuleTable::apply(const RuleEdit& edit) {
+Status RuleTable::apply(const RuleEdit& edit, Rules cluster_version) {
   if (!is_name_of_rule(edit.name())) {
     return bad_input("a name has 1 to 64 letters, digits or characters of \"._-@:\"");
   }
@@ -142,7 +151,7 @@ Status RuleTable::apply(const RuleEdit& edit) {
   AccessRule& rule = entry->second;
   if (is_new && !edit.of_client() && edit.name() == kDefaultUser) rule = open_rule();
   for (const Bytes& word : edit.words()) {
-    if (const Status status = apply_word(rule, word, edit.of_client()); !status) {
+    if (const Status status = apply_word(rule, word, edit.of_client(), cluster_version); !status) {
       return bad_input("'" + shown_word(word) + "': " + status.error().message);
     }
     if (Status status = check_size(rule); !status) return status;
@@ -241,9 +250,9 @@ bool RuleTable::load_page(std::optional<BytesView> page) {
   return true;
 }
 
-std::string in_words(const RulesOrder& order) {
+std::string in_words(const RulesOrder& order, Rules cluster_version) {
   constexpr std::size_t kLongest = 200;
-  std::string text = "acl";
+  std::string text = replaces_users(order, cluster_version) ? "acl load:" : "acl";
   for (const RuleEdit& edit : order.edits()) {
     text += edit.removes() ? " delete" : " set";
     text += (edit.of_client() ? " client " : " user ") + edit.name();

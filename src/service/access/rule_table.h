@@ -25,7 +25,7 @@ class RuleTable : public OnePagePart<RuleTable, kAccessPage> {
   explicit RuleTable(const RuleSet& rules);
 
   // An order that is refused changes nothing.
-  Status follow(const RulesOrder& order);
+  Status follow(const RulesOrder& order, Rules cluster_version);
 
   bool empty() const { return clients_.empty() && users_.empty(); }
   std::uint64_t version() const { return version_; }
@@ -51,7 +51,7 @@ class RuleTable : public OnePagePart<RuleTable, kAccessPage> {
   bool load_page(std::optional<BytesView> page);
 
  private:
-  Status apply(const RuleEdit& edit);
+  Status apply(const RuleEdit& edit, Rules cluster_version);
   RuleSet whole() const;
 
   ByName clients_;
@@ -62,7 +62,7 @@ class RuleTable : public OnePagePart<RuleTable, kAccessPage> {
 bool are_equal(const AccessRule& a, const AccessRule& b);
 
 // For the log of admin commands. It shows no hash.
-std::string in_words(const RulesOrder& order);
+std::string in_words(const RulesOrder& order, Rules cluster_version);
 
 // The value of Request.login for a client that acts for itself.
 Bytes key_only_login();

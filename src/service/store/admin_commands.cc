@@ -84,10 +84,10 @@ void AdminCommands::edit_rules(const Bytes& encoded, StoreParts& parts) {
     }
     RulesOrder order;
     if (!order.ParseFromString(encoded)) return fail(kMalformedRequest);
-    if (const Status status = parts.access.follow(order); !status) {
+    if (const Status status = parts.access.follow(order, caller_.version); !status) {
       return fail("ERR " + status.error().message);
     }
-    change_ = in_words(order);
+    change_ = in_words(order, caller_.version);
     parts.broker->revoke_forbidden(parts.access);
   } else if (!caller_.is_operator && caller_.has_spent_budget) {
     return response_.set_stop(STOP_BUDGET_SPENT);

@@ -37,6 +37,7 @@ bool fits_pattern(BytesView pattern, BytesView name) {
 }
 
 void NaiveRules::follow(const kv::RulesOrder& order) {
+  if (order.replaces_users()) users_.clear();
   for (const kv::RuleEdit& edit : order.edits()) {
     auto& rules = edit.of_client() ? clients_ : users_;
     rules.erase(edit.name());

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "crypto/password_hash.h"
 #include "service/access/access_rule.h"
 #include "service/exchange/exchange.h"
 #include "service/messages/message_log.h"
@@ -63,6 +64,16 @@ kv::Request draw_randomkey(Random& random) {
   request.set_client_time_ms(random.below(1'000'000));  // It varies the choice.
   append_words({"RANDOMKEY"}, request);
   return request;
+}
+
+// These are the parts of an order that only `steward acl load` sends.
+void draw_import(Random& random, kv::RulesOrder& order) {
+  order.set_replaces_users(random.below(2) == 0);
+  kv::RuleEdit& edit = *order.mutable_edits(0);
+  for (Bytes& word : *edit.mutable_words()) {
+    if (word.starts_with('#')) word += crypto::kImportedHashSuffix;
+  }
+  edit.add_words("+select|0");
 }
 
 }  // namespace
@@ -168,6 +179,9 @@ kv::Request ConfinedWriter::draw_rule_change() {
                                  : any_word(random_, {"alice", "bob"}));
   edit.set_removes(random_.below(8) == 0);
   if (!edit.removes()) draw_words(random_, edit);
+  if (site_.env.checker.rules().has(Feature::kImportedRules) && random_.below(3) == 0) {
+    draw_import(random_, order);
+  }
   kv::Request request;
   request.set_rules_order(order.SerializeAsString());
   return request;
