@@ -1,13 +1,18 @@
 // `steward acl`: what client keys and users may do (docs/protocols/permissions.md).
+#include <fmt/core.h>
+
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "cli/acl/acl_file.h"
+#include "cli/acl/load_order.h"
 #include "cli/acl/rule_report.h"
 #include "cli/acl/typed_rule.h"
 #include "cli/client/store_order.h"
 #include "cli/commands.h"
 #include "process/exit_code.h"
+#include "service/access/rule_table.h"
 
 namespace steward::cli {
 namespace {
@@ -29,6 +34,7 @@ constexpr const char* kAclSetHelp =
     "  &news:*                     allows these channels\n"
     "  +get  -script|flush         allow or forbid a command or a subcommand\n"
     "  +@read  -@dangerous  +@all  do so for a category, which ACL CAT lists\n"
+    "  +select|0                   allows SELECT for this database only\n"
     "  on  off                     enable or disable a user\n"
     "  >password  <password        add or remove one of a user's passwords\n"
     "  nopass                      lets a user log in with any password\n"
@@ -45,14 +51,48 @@ constexpr const char* kAclDeleteHelp =
     "and neither is the user `default`. To lock a key out, use `steward client\n"
     "disable`.";
 
+constexpr const char* kAclLoadHelp =
+    "Replace all users by those of an ACL file.\n"
+    "The file comes from Redis or from `steward acl save`. Each line is a whole rule,\n"
+    "in the words of `steward acl set`. A password may also be Redis' SHA-256 hash:\n"
+    "  user default off\n"
+    "  user ann on #<64 hexadecimal digits> ~app:* +@read\n"
+    "  key gateway-east ~app:* &app:* +@all\n"
+    "Users that the file omits are deleted, but the user `default` and client keys\n"
+    "keep their rules unless the file names them. Users whose passwords are unchanged\n"
+    "stay logged in. If any line is wrong, or has something that Steward lacks, such\n"
+    "as a selector, nothing changes. To bring the users of a running Redis:\n"
+    "  (umask 077; redis-cli -e -p 6379 ACL LIST > users.acl) &&\n"
+    "    steward acl load users.acl";
+
+constexpr const char* kAclSaveHelp =
+    "Save the rules of all users and client keys in a file.\n"
+    "`steward acl load` reads the file, in this cluster or in another. It contains\n"
+    "the hashes of passwords, so only you can read it (mode 0600). Redis can use\n"
+    "neither those hashes nor the rules of keys. For example:\n"
+    "  steward acl save rules.acl";
+
 struct AclFlags {
   SiteClientOptions client;
   std::string user;
   std::string key;
   std::string password_file;
   std::vector<std::string> words;
+  std::string file;
   bool json = false;
+  bool dry_run = false;
 };
+
+// The errors of cluster version 8 are frozen, so they cannot say that a later one has the word.
+Error explain_refused_rules(const kv::RulesOrder& order, const Error& error) {
+  const Status older = kv::RuleTable().follow(order, Rules::first_with(Feature::kPermissions));
+  const bool needs_raise = !older && error.message.ends_with(older.error().message) &&
+                           kv::RuleTable().follow(order, Rules::newest()).ok();
+  if (!needs_raise) return error;
+  return bad_input(
+      "no rule has changed, because Redis' password hashes and words such as +select|0 need "
+      "cluster version 9: see `steward rules --raise`");
+}
 
 // Returns the rules after the order.
 Result<kv::RuleSet> submit_rules_order(const AclFlags& flags, const kv::RulesOrder& order) {
@@ -60,7 +100,7 @@ Result<kv::RuleSet> submit_rules_order(const AclFlags& flags, const kv::RulesOrd
   kv::Request request;
   request.set_rules_order(order.SerializeAsString());
   const auto response = submit_store_order(flags.client, request);
-  if (!response) return response.error();
+  if (!response) return explain_refused_rules(order, response.error());
   if (!response->has_rules()) {
     return bad_input("permissions need cluster version 8: see `steward rules --raise`");
   }
@@ -129,6 +169,35 @@ Status run_acl_delete(const AclFlags& flags) {
   return submit_rule_edit(flags, *edit);
 }
 
+Status run_acl_load(const AclFlags& flags) {
+  const auto file = read_acl_file(flags.file);
+  if (!file) return file.error();
+  const auto own = own_client(flags.client.connection);
+  if (!own) return own.error();
+  const auto before = submit_rules_order(flags, {});
+  if (!before) return before.error();
+  const auto load = prepare_load(*file, *before);
+  if (!load) return load.error();
+  if (load->changes_rules && !flags.dry_run) {
+    const auto after = submit_rules_order(flags, load->order);
+    if (!after) return after.error();
+    if (Status done = check_load(*load, *after); !done) return done;
+  }
+  const std::size_t changes = report_load(*before, load->after, (*own)->keys());
+  fmt::print("{} {} {} change{}\n", flags.file,
+             flags.dry_run ? "is not loaded, but would make" : "is loaded, with", changes,
+             changes == 1 ? "" : "s");
+  return {};
+}
+
+Status run_acl_save(const AclFlags& flags) {
+  const auto rules = submit_rules_order(flags, {});
+  if (!rules) return rules.error();
+  if (Status saved = write_acl_file(flags.file, *rules); !saved) return saved;
+  fmt::print("the rules are saved in {}\n", flags.file);
+  return {};
+}
+
 void add_rule_owner_options(process::Verb verb, AclFlags& flags) {
   const process::Option user =
       verb.add_option("--user", flags.user, "Name of the user").not_empty();
@@ -168,6 +237,15 @@ void add_acl(process::Verb app, int& exit_code) {
 
   const auto [deletion, of_deletion] = add("delete", kAclDeleteHelp, run_acl_delete);
   add_rule_owner_options(deletion, *of_deletion);
+
+  const auto [load, of_load] = add("load", kAclLoadHelp, run_acl_load);
+  load.add_option("file", of_load->file, "The ACL file").required().not_empty();
+  load.add_flag("--dry-run", of_load->dry_run, "Only check the file and print what would change");
+
+  const auto [save, of_save] = add("save", kAclSaveHelp, run_acl_save);
+  save.add_option("file", of_save->file, "A new file, or one that this command has written")
+      .required()
+      .not_empty();
 }
 
 }  // namespace steward::cli

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "process/output.h"
-#include "service/access/access_rule.h"
+#include "service/access/rule_table.h"
 
 namespace steward::cli {
 namespace {
@@ -127,6 +127,31 @@ void report_edit(const kv::RuleEdit& edit, const kv::RuleSet& rules,
     if (name != kv::kDefaultUser || rule->enabled()) warn_about_user(*rule);
   }
   warn_about_open_access(rules, keys);
+}
+
+std::size_t report_load(const kv::RuleSet& before, const kv::RuleSet& after,
+                        const crypto::KeyDirectory& keys) {
+  std::size_t changes = 0;
+  const auto begin_line = [&changes](const kv::AccessRule* old, const kv::AccessRule& now) {
+    if (old != nullptr && kv::are_equal(*old, now)) return false;
+    fmt::print("{} ", old == nullptr ? "added" : "changed");
+    ++changes;
+    return true;
+  };
+  const auto standings = standings_of(after, keys);
+  for (const kv::NamedRule& key : after.clients()) {
+    if (!begin_line(find_rule(before, true, key.name()), key.rule())) continue;
+    print_key_rule(key.name(), &key.rule(), standings.at(key.name()));
+    warn_about_key(key.rule(), standings.at(key.name()));
+  }
+  auto deleted = users_in(before);
+  for (const auto& [name, rule] : users_in(after)) {
+    const auto old = deleted.extract(name);
+    if (begin_line(old ? &old.mapped() : nullptr, rule)) print_user_rule(name, rule);
+  }
+  for (const auto& [name, rule] : deleted) fmt::print("deleted user {}\n", name);
+  warn_about_open_access(after, keys);
+  return changes + deleted.size();
 }
 
 void report_rules(const kv::RuleSet& rules, const crypto::KeyDirectory& keys) {

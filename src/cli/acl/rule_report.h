@@ -18,6 +18,9 @@ void warn_about_open_access(const kv::RuleSet& rules, const crypto::KeyDirectory
 // `rules` are those after the edit.
 void report_edit(const kv::RuleEdit& edit, const kv::RuleSet& rules,
                  const crypto::KeyDirectory& keys);
+// Prints each rule that a load adds, changes or deletes, and returns their number.
+std::size_t report_load(const kv::RuleSet& before, const kv::RuleSet& after,
+                        const crypto::KeyDirectory& keys);
 void report_rules(const kv::RuleSet& rules, const crypto::KeyDirectory& keys);
 // Only this form has the hashes of passwords.
 void report_rules_as_json(const kv::RuleSet& rules, const crypto::KeyDirectory& keys);

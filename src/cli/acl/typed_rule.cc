@@ -5,30 +5,15 @@
 #include <algorithm>
 #include <optional>
 
+#include "cli/acl/redis_commands.h"
 #include "crypto/key_file_io.h"
 #include "crypto/password_hash.h"
-#include "gateway/commands/local_commands.h"
 #include "service/access/access_rule.h"
-#include "service/commands/command_table.h"
-#include "service/request/unsupported.h"
 
 namespace steward::cli {
 namespace {
 
 constexpr std::size_t kMaxUserPasswordBytes = 512;
-
-// The commands of Redis that Steward lacks count too, so that a rule can be copied from Redis.
-bool is_known_command(const std::string& name) {
-  const auto has_name = [&name](const gateway::LocalCommand& one) { return one.spec.name == name; };
-  if (std::ranges::any_of(gateway::local_commands(), has_name)) return true;
-  const std::size_t bar = name.find('|');
-  const std::string container = name.substr(0, bar);
-  if (kv::is_unsupported(name)) return true;
-  const kv::CommandSpec* spec = kv::find_command(container);
-  if (spec == nullptr) return !gateway::find_any(container) && kv::is_unsupported(container);
-  if (!spec->stands_for.empty()) return false;
-  return bar == std::string::npos || kv::has_word(spec->subcommands, name.substr(bar + 1));
-}
 
 std::optional<std::string> find_hash(const kv::AccessRule& rule, BytesView password) {
   for (const Bytes& hash : rule.passwords()) {
@@ -59,21 +44,24 @@ Result<std::string> word_for_servers(const std::string& word, const kv::AccessRu
     return bad_input("the rule has no such password; resetpass removes all of a user's");
   }
   if (word.starts_with("--")) return bad_input("options belong before the --");
-  const bool names_command = word.find_first_of("+-") == 0 && word.find('@') != 1;
-  if (names_command && !is_known_command(kv::lower_case(word.substr(1)))) {
-    return bad_input("there is no such command or subcommand: COMMAND LIST shows them");
+  if (word.starts_with('#') && word.size() > 1 && from_hex(word.substr(1))) {
+    return bad_input("give the password itself, or import Redis' hash with `steward acl load`");
   }
+  if (Status known = check_command_word(word); !known) return known.error();
   return word;
 }
 
-// Any other word may be a password that has lost its '>'.
-Error mistake_in_word(const std::string& word, std::size_t number, const Error& error) {
-  const bool is_shown = word.find_first_of("+-~%&") == 0;
-  return {error.code, fmt::format("word {} of the rule{}: {}", number,
-                                  is_shown ? ", '" + word + "'" : "", error.message)};
-}
-
 }  // namespace
+
+// Any other word may be a password that has lost its '>'.
+Error mistake_in_word(BytesView word, std::size_t number, const Error& error) {
+  constexpr std::size_t kLongest = 100;
+  const auto is_plain = [](unsigned char c) { return c >= ' ' && c <= '~' && c != '>'; };
+  const bool is_shown = word.find_first_of("+-~%&") == 0 && word.size() <= kLongest &&
+                        std::ranges::all_of(word, is_plain);
+  return {error.code, fmt::format("word {} of the rule{}: {}", number,
+                                  is_shown ? fmt::format(", '{}'", word) : "", error.message)};
+}
 
 Result<std::string> read_user_password(const std::string& path) {
   constexpr BytesView kByteOrderMark = "\xef\xbb\xbf";
@@ -93,11 +81,16 @@ Result<std::vector<std::string>> words_for_servers(const std::vector<std::string
                                                    const kv::AccessRule& before, bool of_client) {
   kv::AccessRule now = before;
   std::vector<std::string> words;
-  for (const std::string& one : typed) {
-    const auto word = word_for_servers(one, before, now);
-    const Status applied = word ? kv::apply_word(now, *word, of_client) : word.error();
-    if (!applied) return mistake_in_word(one, words.size() + 1, applied.error());
-    words.push_back(*word);
+  for (std::size_t i = 0; i < typed.size(); ++i) {
+    const std::string& one = typed[i];
+    // A user can have both an ordinary and an imported hash of the password that is removed.
+    for (bool is_due = true; is_due;) {
+      const auto word = word_for_servers(one, before, now);
+      const Status applied = word ? kv::apply_word(now, *word, of_client) : word.error();
+      if (!applied) return mistake_in_word(one, i + 1, applied.error());
+      words.push_back(*word);
+      is_due = one.starts_with('<') && find_hash(now, BytesView(one).substr(1));
+    }
   }
   return words;
 }

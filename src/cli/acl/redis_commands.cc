@@ -1,0 +1,113 @@
+#include "cli/acl/redis_commands.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <string_view>
+
+#include "common/check.h"
+#include "gateway/commands/local_commands.h"
+#include "service/access/access_rule.h"
+#include "service/commands/command_table.h"
+#include "service/request/unsupported.h"
+
+namespace steward::cli {
+namespace {
+
+// Redis or Valkey has these commands, in addition to those of kv::is_unsupported().
+constexpr std::string_view kFurtherRedisCommands =
+    "acl|dryrun acl|genpass client|capa client|import-source client|no-touch clusterscan "
+    "commandlog delex digest hexpire hexpireat hexpiretime hgetdel hgetex hpersist hpexpire "
+    "hpexpireat hpexpiretime hpttl hsetex httl memory|doctor memory|help memory|malloc-stats "
+    "memory|purge memory|stats msetex pfdebug pfselftest pubsub|shardchannels pubsub|shardnumsub "
+    "restore-asking script|debug script|help script|show waitaof xackdel xdelex";
+
+bool is_absent_command(std::string_view name) {
+  return kv::is_unsupported(name) || kv::has_word(kFurtherRedisCommands, name);
+}
+
+// The commands of Redis that Steward lacks count too, so that a rule can be copied from Redis.
+bool is_known_command(const std::string& name) {
+  const auto has_name = [&name](const gateway::LocalCommand& one) { return one.spec.name == name; };
+  if (is_absent_command(name) || std::ranges::any_of(gateway::local_commands(), has_name)) {
+    return true;
+  }
+  const std::size_t bar = name.find('|');
+  const std::string container = name.substr(0, bar);
+  const kv::CommandSpec* spec = gateway::find_any(container);
+  if (spec == nullptr) return is_absent_command(container);
+  return bar == std::string::npos || kv::has_word(spec->subcommands, name.substr(bar + 1));
+}
+
+bool allows_store_command(const kv::AccessRule& rule, std::string_view name) {
+  const kv::CommandSpec* spec = kv::find_command(name.substr(0, name.find('|')));
+  return spec != nullptr && kv::allows_command(rule, name, spec->categories);
+}
+
+struct ExtraCommand {
+  std::string_view name;
+  bool (*redis_allows)(const kv::AccessRule&);
+};
+
+constexpr auto kExtraCommands = std::to_array<ExtraCommand>({
+    {"getany", [](const kv::AccessRule& rule) { return allows_store_command(rule, "mget"); }},
+    {"delifeq",
+     [](const kv::AccessRule& rule) {
+       return allows_store_command(rule, "get") && allows_store_command(rule, "del");
+     }},
+    {"pubsub|help",
+     [](const kv::AccessRule& rule) {
+       return kv::allows_command(rule, "pubsub|help", {kv::Category::kSlow});
+     }},
+});
+
+// The command is allowed by its name only if reversing that word would forbid it.
+bool exceeds_redis(kv::AccessRule rule, const ExtraCommand& extra) {
+  if (extra.redis_allows(rule)) return false;
+  const std::string name(extra.name);
+  std::ranges::replace(*rule.mutable_commands(), "+" + name, "-" + name);
+  return allows_store_command(rule, name);
+}
+
+void decide_by_name(kv::AccessRule& rule, char sign, const ExtraCommand& extra) {
+  const Status applied = kv::apply_word(rule, sign + std::string(extra.name), false);
+  STEWARD_CHECK(applied.ok());
+}
+
+}  // namespace
+
+Status check_command_word(BytesView word) {
+  const std::string lower = kv::lower_case(word);
+  const bool names_command = word.find_first_of("+-") == 0 && word.find('@') != 1;
+  if (!names_command || kv::allows_one_database(lower) || is_known_command(lower.substr(1))) {
+    return {};
+  }
+  std::string message = "there is no such command or subcommand: COMMAND LIST shows them";
+  if (word.find('|') != BytesView::npos) {
+    message += ". A first argument can be allowed only for SELECT, as in +select|0";
+  }
+  return bad_input(message);
+}
+
+void narrow_to_redis(kv::AccessRule& rule) {
+  for (const ExtraCommand& extra : kExtraCommands) {
+    if (exceeds_redis(rule, extra)) {
+      decide_by_name(rule, '-', extra);
+      continue;
+    }
+    // A word that name_extra_commands() has added is not needed in the cluster.
+    kv::AccessRule shorter = rule;
+    auto& words = *shorter.mutable_commands();
+    words.erase(std::remove(words.begin(), words.end(), "+" + std::string(extra.name)),
+                words.end());
+    if (exceeds_redis(shorter, extra)) rule = shorter;
+  }
+}
+
+void name_extra_commands(kv::AccessRule& rule) {
+  for (const ExtraCommand& extra : kExtraCommands) {
+    if (exceeds_redis(rule, extra)) decide_by_name(rule, '+', extra);
+  }
+}
+
+}  // namespace steward::cli

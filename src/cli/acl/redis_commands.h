@@ -1,0 +1,22 @@
+// The differences between the commands of Redis and of Steward that matter to a rule.
+#pragma once
+
+#include "common/bytes.h"
+#include "common/result.h"
+#include "service/access/access.pb.h"
+
+namespace steward::cli {
+
+// Fails if the word allows or forbids a command that neither Steward nor Redis has, or a first
+// argument that Steward cannot check. It passes all other words.
+Status check_command_word(BytesView word);
+
+// Some categories have more commands here than in Redis. For example, "+@read -mget" would allow
+// GETANY, which does what MGET does. This function forbids each such command unless the rule allows
+// it by name, or allows its equivalent in Redis.
+void narrow_to_redis(kv::AccessRule& rule);
+
+// Allows by name what narrow_to_redis() would forbid, so that it gives the original rule back.
+void name_extra_commands(kv::AccessRule& rule);
+
+}  // namespace steward::cli
