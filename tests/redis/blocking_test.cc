@@ -62,7 +62,7 @@ struct ObservedBackend final : connect::Backend {
                     answer->result = response.SerializeAsString();
                   }
                   done(std::move(answer));
-                  if (is_of_pop && response.values(0).integer() == 0) ++attempts;
+                  if (is_of_pop && response.values().rbegin()->integer() == 0) ++attempts;
                 });
   }
   void await_signal(wire::SignalWait wait, Callback done) override {
@@ -214,6 +214,41 @@ TEST_F(Blocking, AWorkerCostsOneSubscriptionAndOnePopForEachJob) {
   }
   EXPECT_EQ(observed_.changes, 1);
   EXPECT_EQ(observed_.pops, 5);
+}
+
+TEST_F(Blocking, TheOldestWaitersPopTogetherAndOnlyAsManyAsThereAreElements) {
+  waiter("BLPOP q 0", 2);
+  for (const char* line :
+       {"BLPOP q 0", "BLMPOP 0 1 q LEFT COUNT 2", "BLMOVE q taken LEFT LEFT 0", "BLPOP q 0"}) {
+    waiter(line, 1);
+  }
+  client().say("RPUSH q a");
+  await_attempts(8);
+  EXPECT_EQ(observed_.pops, 1);
+  observed_.holds_next = true;
+  client().say("RPUSH q b c d e");
+  await_attempts(11);  // The first of the three pops is still unanswered.
+  on_gateway_thread([this] { observed_.release(true); });
+  await_attempts(12);
+  EXPECT_EQ(observed_.pops, 4);
+  client().say("RPUSH q f");
+  expect_next(waiters_.back(), encode({"q", "f"}));
+}
+
+TEST_F(Blocking, WaitersOfASortedSetPopTogether) {
+  waiter("BZPOPMIN q 0", 2);
+  RawClient& next = waiter("BZPOPMAX q 0", 1);
+  observed_.holds_next = true;
+  client().say("ZADD q 1 a 2 b");
+  expect_next(next, encode({"q", "b", "2"}));
+}
+
+TEST_F(Blocking, AGatewayThatMayNotCountStillServesAllWaiters) {
+  set_rule(kKeyName, "~* +@all -llen");
+  waiter("BLPOP q 0", 2);
+  RawClient& next = waiter("BLPOP q 0", 1);
+  client().say("RPUSH q a b");
+  EXPECT_EQ(next.say("ACL LOG"), encode({"q", "b"}) + "*0\r\n");
 }
 
 TEST_F(Blocking, IdleWorkersOrderNoPops) {
@@ -382,7 +417,7 @@ TEST_F(Blocking, AnUnknownOutcomeIsReportedAndNotRepeated) {
   RawClient& next = waiter("BLPOP q 0", 1);
   observed_.holds_next = true;
   client().say("RPUSH q x y z");
-  await_attempts(4);
+  await_attempts(5);
   on_gateway_thread([this] { observed_.release(false); });
   EXPECT_EQ(first.say(""), "-UNKNOWN no answer\r\n");
   EXPECT_EQ(next.say("LLEN q"), encode({"q", "y"}) + ":1\r\n");

@@ -1,6 +1,7 @@
 #include "gateway/connection/blocking_pop.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "gateway/subscriptions/fan_out.h"
 #include "service/commands/command_table.h"
@@ -15,12 +16,21 @@ constexpr std::size_t kBytesPerHeldArgument = 96;  // with its place in a queue
 // No common library gives up on a blocking pop sooner than this.
 constexpr Duration kPromptPop = 1s;
 
+// The pops that count their keys end either with a direction, or with COUNT and a number.
+std::uint64_t demand_of(const kv::CommandSpec& spec, const kv::Command& command) {
+  std::uint64_t count = 1;
+  const Bytes& last = *command.args().rbegin();
+  if (spec.keys.count_at > 0) std::from_chars(last.data(), last.data() + last.size(), count);
+  return count;
+}
+
 }  // namespace
 
 kv::Command BlockingPop::begin_step(const kv::CommandSpec& spec, kv::Command command,
                                     bool is_alone) {
   if (state_ == State::kNone && !begin(spec, command)) return command;
-  const bool expects_elements = std::exchange(is_busy_, false) || state_ == State::kFound;
+  const bool expects_elements = std::exchange(is_busy_, false) || state_ == State::kFound ||
+                                (session_.is_blocked && shared_.fan_out->waiters().is_invited(id_));
   auto read = is_alone && !expects_elements ? make_read() : std::nullopt;
   state_ = read ? State::kReading : State::kPopping;
   return read ? *std::move(read) : std::move(command);
@@ -51,8 +61,35 @@ std::optional<kv::Command> BlockingPop::make_read() const {
   kv::Command read;
   read.add_args("exists");
   for (const Bytes& key : kv::sources_of(*spec_, command_)) read.add_args(key);
-  if (rules.table.permit_of_key("").check(kv::check(read))) return std::nullopt;
+  if (!may_run_as_gateway(read)) return std::nullopt;
   return read;
+}
+
+bool BlockingPop::may_run_as_gateway(const kv::Command& read) const {
+  return !shared_.permissions.table.permit_of_key("").check(kv::check(read));
+}
+
+std::vector<kv::Command> BlockingPop::make_counts() const {
+  std::vector<kv::Command> counts;
+  if (!is_reading() || !session_.is_blocked) return counts;
+  for (const Bytes& key : shared_.fan_out->waiters().keys_to_count(id_)) {
+    kv::Command count;
+    count.add_args(spec_->type == kv::KeyType::kList ? "llen" : "zcard");
+    count.add_args(key);
+    if (may_run_as_gateway(count)) counts.push_back(std::move(count));
+  }
+  return counts;
+}
+
+void BlockingPop::note_counts(const kv::Request& request, const kv::Response& response) {
+  if (!is_reading() || !session_.is_blocked) return;
+  KeyWaiters::Lengths lengths;
+  for (int i = 0; i < std::min(response.values_size(), request.commands_size() - 1); ++i) {
+    const kv::Value& reply = response.values(i);
+    if (!reply.has_integer()) continue;
+    lengths[request.commands(i).args(1)] = static_cast<std::uint64_t>(reply.integer());
+  }
+  shared_.fan_out->waiters().note_lengths(id_, lengths);
 }
 
 std::optional<OrderedPop> BlockingPop::ordered_pop() const {
@@ -80,8 +117,8 @@ bool BlockingPop::falls_asleep(const kv::Value& reply) {
 }
 
 void BlockingPop::join_waiters() {
-  shared_.fan_out->waiters().add(
-      id_, {kv::sources_of(*spec_, command_), spec_->type, session_.login, session_.wake});
+  shared_.fan_out->waiters().add(id_, {kv::sources_of(*spec_, command_), spec_->type,
+                                       session_.login, session_.wake, demand_of(*spec_, command_)});
   session_.is_blocked = true;
 }
 

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "gateway/connection/popped_elements.h"
 #include "gateway/session.h"
@@ -27,7 +28,11 @@ class BlockingPop {
   // timeout is invalid, nothing begins, and the servers report the error.
   kv::Command begin_step(const kv::CommandSpec& spec, kv::Command command, bool is_alone);
   bool is_reading() const { return state_ == State::kReading; }
-  // Whether that read has to be linearizable.
+  // Returns the commands that go before that read, and count the elements for other waiters.
+  std::vector<kv::Command> make_counts() const;
+  // Takes each response of the round, whose values answer the first commands of the request.
+  void note_counts(const kv::Request& request, const kv::Response& response);
+  // Whether the read has to be linearizable.
   bool needs_latest_state() const {
     return shared_.reads_linearizably(session_) && !session_.is_blocked;
   }
@@ -63,6 +68,7 @@ class BlockingPop {
   bool is_overdue() const { return deadline_ && shared_.host.now() >= *deadline_; }
   bool begin(const kv::CommandSpec& spec, const kv::Command& command);
   std::optional<kv::Command> make_read() const;
+  bool may_run_as_gateway(const kv::Command& read) const;
   void join_waiters();
 
   Shared& shared_;

@@ -372,6 +372,9 @@ void Connection::run_on_store(const kv::CommandSpec& spec, kv::Command command) 
 void Connection::run_pop(const kv::CommandSpec& spec, kv::Command command) {
   round_closed_ = true;
   command = pop_.begin_step(spec, std::move(command), request_.commands().empty());
+  for (const kv::Command& count : pop_.make_counts()) {
+    ask_service(kv::check(count).spec(), count, {.kind = Slot::Kind::kWithheld});
+  }
   const bool pops = !pop_.is_reading();
   const kv::CommandSpec& step = pops ? spec : kv::check(command).spec();
   ask_service(step, std::move(command), {Slot::Kind::kService, pops, pop_.needs_latest_state()});
@@ -468,6 +471,7 @@ void Connection::fill(const kv::Response& response) {
   // A transaction that is sent again may still fail, so not even the header of its reply is due.
   if (values.empty() && (request_.atomic() || response.discarded())) return;
   if (response.discarded()) return fill_all(error_of_discarded(values[0].error()));
+  pop_.note_counts(request_, response);
   const int last = request_.commands_size() - 1;
   if (last < values.size() && pop_.falls_asleep(values[last])) slots_.withhold_last();
   slots_.note_settings(response);

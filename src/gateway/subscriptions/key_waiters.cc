@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
+
 namespace steward::gateway {
 namespace {
 
@@ -13,7 +15,8 @@ std::size_t weight_of_key(BytesView key, BytesView login) { return key.size() + 
 
 void KeyWaiters::add(Id id, Wait wait) {
   const Bytes login = wait.login.SerializeAsString();
-  Waiter& waiter = waiters_.emplace(id, Waiter{login, std::move(wait.wake), id}).first->second;
+  Waiter& waiter =
+      waiters_.emplace(id, Waiter{login, std::move(wait.wake), id, wait.demand}).first->second;
   if (wait.keys.size() > kMaxKeys) {
     waiter.error = "ERR a command can wait for at most 1024 keys: use several connections";
     return;
@@ -48,7 +51,8 @@ std::size_t KeyWaiters::added_bytes(const Wait& wait, const Bytes& login) const 
 }
 
 void KeyWaiters::note_empty(Id id) {
-  const Waiter& waiter = waiters_.at(id);
+  Waiter& waiter = waiters_.at(id);
+  waiter.is_invited = false;
   for (const auto& queue : waiter.queues) {
     if (queue->second.ready_at < waiter.tried_at) queue->second.ready_at = 0;
   }
@@ -58,14 +62,57 @@ bool KeyWaiters::take_turn(Id id) {
   Waiter& waiter = waiters_.at(id);
   waiter.stands_aside = false;
   const auto is_next = [&](const auto& queue) { return next_in(queue->second) == &waiter; };
-  if (std::ranges::none_of(waiter.queues, is_next)) return false;
+  if (!waiter.is_invited && std::ranges::none_of(waiter.queues, is_next)) return false;
   waiter.tried_at = ++events_;
   return true;
+}
+
+std::vector<Bytes> KeyWaiters::keys_to_count(Id id) const {
+  const Waiter& waiter = waiters_.at(id);
+  std::vector<Bytes> keys;
+  for (const auto& queue : waiter.queues) {
+    if (next_in(queue->second) != &waiter || *queue->second.waiters.rbegin() == id) continue;
+    keys.push_back(queue->first.first);
+    if (keys.size() == kMaxCountedKeys) break;
+  }
+  return keys;
+}
+
+void KeyWaiters::note_lengths(Id id, const Lengths& lengths) {
+  const Waiter& reader = waiters_.at(id);
+  std::set<Id> served;
+  for (const auto& entry : reader.queues) {
+    auto& [name, queue] = *entry;
+    const auto length = lengths.find(name.first);
+    if (length == lengths.end()) continue;
+    if (length->second == 0 && queue.ready_at < reader.tried_at) queue.ready_at = 0;
+    allot(queue, length->second, served);
+  }
+  served.erase(id);
+  for (const Id other : served) {
+    probe<"waiters of a key pop together">();
+    Waiter& waiter = waiters_.at(other);
+    waiter.is_invited = true;
+    waiter.wake();
+  }
+}
+
+// Adds the first waiters of the queue to `served`. Their pops may be executed in any order, so the
+// elements have to cover the whole demand of each.
+void KeyWaiters::allot(const Queue& queue, std::uint64_t elements, std::set<Id>& served) const {
+  for (const Id id : queue.waiters) {
+    const Waiter& waiter = waiters_.at(id);
+    if (waiter.stands_aside || served.contains(id)) continue;
+    if (waiter.demand > elements) return;
+    elements -= waiter.demand;
+    served.insert(id);
+  }
 }
 
 void KeyWaiters::stand_aside(Id id) {
   Waiter& waiter = waiters_.at(id);
   waiter.stands_aside = true;
+  waiter.is_invited = false;
   for (const auto& queue : waiter.queues) wake_next(queue->second);
 }
 

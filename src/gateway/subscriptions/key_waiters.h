@@ -3,7 +3,9 @@
 //
 // Each key has a queue. A message or a new subscription marks the key as ready, and only an empty
 // answer to an attempt that began later removes the mark. While it is there, the first waiter has
-// its turn. A waiter that leaves for any reason therefore passes its turn on.
+// its turn. A waiter that leaves for any reason therefore passes its turn on. The first waiter
+// also counts the elements, and invites as many of the next waiters as those can serve. Invitations
+// only save time, and no waiter depends on getting one.
 //
 // It does no I/O and reads no clock. Not thread-safe.
 #pragma once
@@ -37,9 +39,12 @@ class KeyWaiters {
     kv::KeyType type = kv::KeyType::kList;
     kv::Login login;
     std::function<void()> wake;  // The waiter then has to look at error() and take_turn().
+    std::uint64_t demand = 1;    // the most elements that its pop takes
   };
+  using Lengths = std::map<Bytes, std::uint64_t>;  // by key
 
-  static constexpr std::size_t kMaxKeys = 1024;  // of one waiter
+  static constexpr std::size_t kMaxKeys = 1024;       // of one waiter
+  static constexpr std::size_t kMaxCountedKeys = 16;  // in one attempt
   // These count keys and logins, with 64 bytes more for each. Channels share the servers' quota.
   static constexpr std::size_t kMaxBytes = 3 << 20;
   static constexpr std::size_t kMaxUnusedBytes = 256 << 10;
@@ -58,6 +63,12 @@ class KeyWaiters {
   void note_empty(Id id);
   // If it returns true, the waiter has to make an attempt.
   bool take_turn(Id id);
+  // Whether an element was counted for this attempt, which therefore needs no read.
+  bool is_invited(Id id) const { return waiters_.at(id).is_invited; }
+  // Returns the ready keys at which others wait behind this waiter. Its attempt should read their
+  // lengths, and pass those that it learns to note_lengths().
+  std::vector<Bytes> keys_to_count(Id id) const;
+  void note_lengths(Id id, const Lengths& lengths);
   // Others may overtake the waiter until it calls take_turn().
   void stand_aside(Id id);
   // Why the waiter cannot wait any longer. It is empty if it can.
@@ -89,8 +100,10 @@ class KeyWaiters {
     Bytes login;
     std::function<void()> wake;
     std::uint64_t tried_at = 0;  // the event at which its last attempt began
+    std::uint64_t demand = 1;
     std::vector<Queues::iterator> queues = {};
     bool stands_aside = false;
+    bool is_invited = false;
     std::string error = {};
   };
 
@@ -99,6 +112,7 @@ class KeyWaiters {
   void drop_unused(Handle handle);
   void on_ended(Handle handle, const std::string& error);
   void leave_queues(Id id);
+  void allot(const Queue& queue, std::uint64_t elements, std::set<Id>& served) const;
   const Waiter* next_in(const Queue& queue) const;
   void wake_next(const Queue& queue) const;
 

@@ -12,11 +12,11 @@ class KeyWaitersTest : public testing::Test {
   using Handle = KeyWaiters::Handle;  // They count from 1.
   using Kind = kv::Follower::Notice::Kind;
 
-  Id add(Id id, std::set<Bytes> keys, const Bytes& user = "") {
+  Id add(Id id, std::set<Bytes> keys, const Bytes& user = "", std::uint64_t demand = 1) {
     kv::Login login;
     login.set_user(user);
-    waiters_.add(id,
-                 {std::move(keys), kv::KeyType::kList, login, [this, id] { woken_.insert(id); }});
+    waiters_.add(id, {std::move(keys), kv::KeyType::kList, login, [this, id] { woken_.insert(id); },
+                      demand});
     woken_.insert(id);
     return id;
   }
@@ -111,6 +111,59 @@ TEST_F(KeyWaitersTest, AWaiterThatStandsAsideIsOvertaken) {
   EXPECT_EQ(attempts(), Ids{second});
   waiters_.remove(second);
   EXPECT_TRUE(waiters_.take_turn(first));
+}
+
+TEST_F(KeyWaitersTest, AsManyOfTheOldestWaitersAreInvitedAsThereAreElements) {
+  Ids ids(5);
+  for (Id& id : ids) id = add_sleeper({"a"});
+  announce(1);
+  EXPECT_EQ(attempts(), Ids{ids[0]});
+  EXPECT_EQ(waiters_.keys_to_count(ids[0]), std::vector<Bytes>{"a"});
+  waiters_.note_lengths(ids[0], {{"a", 1}});
+  EXPECT_EQ(attempts(), Ids{});
+  waiters_.stand_aside(ids[1]);
+  woken_.clear();
+  waiters_.note_lengths(ids[0], {{"a", 3}});
+  EXPECT_EQ(attempts(), (Ids{ids[2], ids[3]}));
+  find_nothing(ids[2]);  // Another gateway was faster.
+  waiters_.remove(ids[0]);
+  EXPECT_EQ(attempts(), Ids{});
+  announce(1);
+  EXPECT_EQ(attempts(), Ids{ids[2]});
+  EXPECT_FALSE(waiters_.is_invited(ids[2]));
+}
+
+TEST_F(KeyWaitersTest, AWaiterThatCouldTakeTheElementsOfOlderOnesIsNeitherInvitedNorPassed) {
+  const Id first = add_sleeper({"a"});
+  const Id greedy = add(waiters_.next_id(), {"a"}, "", 3);
+  add_sleeper({"a"});
+  announce(1);
+  EXPECT_EQ(attempts(), Ids{first});
+  waiters_.note_lengths(first, {{"a", 3}});
+  EXPECT_EQ(attempts(), Ids{});
+  waiters_.note_lengths(first, {{"a", 4}});
+  EXPECT_EQ(attempts(), Ids{greedy});
+}
+
+TEST_F(KeyWaitersTest, TheElementsOfSeveralKeysAddUp) {
+  Ids ids(4);
+  for (Id& id : ids) id = add_sleeper({"a", "b", "c", "d"});
+  for (const Handle handle : open_) announce(handle);
+  EXPECT_EQ(attempts(), Ids{ids[0]});
+  announce(4);  // The count of "d" may be older than this message.
+  woken_.clear();
+  waiters_.note_lengths(ids[0], {{"a", 1}, {"b", 2}, {"c", 0}, {"d", 0}});
+  EXPECT_EQ(attempts(), (Ids{ids[1], ids[2]}));
+  EXPECT_EQ(waiters_.keys_to_count(ids[0]), (std::vector<Bytes>{"a", "b", "d"}));
+}
+
+TEST_F(KeyWaitersTest, OnlyAFewKeysAreCountedAndOnlyForOthers) {
+  const Id first = add_sleeper(long_keys('a', 20));
+  const Id second = add_sleeper(long_keys('a', 20));
+  for (const Handle handle : open_) announce(handle);
+  EXPECT_EQ(waiters_.keys_to_count(first).size(), KeyWaiters::kMaxCountedKeys);
+  waiters_.remove(second);
+  EXPECT_TRUE(waiters_.keys_to_count(first).empty());
 }
 
 TEST_F(KeyWaitersTest, ALostSubscriptionIsMadeAgain) {

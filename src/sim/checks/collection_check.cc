@@ -19,7 +19,9 @@ bool is_put_off(BytesView error, const kv::KvStore& store) {
 
 bool is_about_collections(const kv::Request& request) {
   if (request.commands().empty() || request.commands(0).args_size() < 2) return false;
-  if (request.commands(0).args(0) == "exists") return false;  // A gateway looks before it pops.
+  // A gateway looks before it pops.
+  const Bytes& name = request.commands(0).args(0);
+  if (name == "exists" || name == "llen" || name == "zcard") return false;
   const Bytes& word = request.commands(0).args(1);
   return word.starts_with('#') || word == kBulkScript;
 }
@@ -91,6 +93,7 @@ void CollectionCheck::executed(BytesView payload, const Bytes& result, const kv:
 void CollectionCheck::follow_job(const kv::Request& request, const kv::Value& reply) {
   const CommandWords& command = steps_.front().command;
   if (request.returns_elements() && !reply.has_error()) jobs_.returned(command.back());
+  if (command[0] == "BLPOP" && reply.has_null_array()) ++empty_pops_[command[1]];
   if (command[0].starts_with('B') && reply.has_array()) {
     jobs_.popped(flatten(reply).at(1), request);
   }

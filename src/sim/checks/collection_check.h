@@ -53,6 +53,9 @@ class CollectionCheck {
   JobLedger& jobs() { return jobs_; }
   const JobLedger& jobs() const { return jobs_; }
   bool exists(const Bytes& key) const { return keys_.contains(key); }
+  std::size_t empty_pops(const Bytes& key) const {
+    return empty_pops_.contains(key) ? empty_pops_.at(key) : 0;
+  }
   std::uint64_t log_end() const { return log_end_; }
 
  private:
@@ -67,6 +70,7 @@ class CollectionCheck {
   std::function<void(std::string)> violation_;
   JobLedger jobs_{violation_};
   std::map<Bytes, NaiveCollection> keys_;
+  std::map<Bytes, std::size_t> empty_pops_;  // how often BLPOP has found each key missing
   std::vector<Step> steps_;
   std::vector<std::weak_ptr<Query>> queries_;
   UnixMs request_time_ = 0;

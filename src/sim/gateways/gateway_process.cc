@@ -137,6 +137,10 @@ std::uint64_t GatewayProcess::rules_version() const {
   return common_->shared.permissions.table.version();
 }
 
+bool GatewayProcess::knows_of_no_rules() const {
+  return common_->shared.permissions.is_current && rules_version() == 0;
+}
+
 bool GatewayProcess::has_passed_on(std::uint64_t log_end) const {
   return is_listening() && host_.is_idle() &&
          (common_->shared.fan_out->is_idle() || log_position() >= log_end);

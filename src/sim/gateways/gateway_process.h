@@ -41,6 +41,7 @@ class GatewayProcess {
   Sequence newest_seen() const;                                          // It reads no older state.
   std::uint64_t log_position() const;
   std::uint64_t rules_version() const;
+  bool knows_of_no_rules() const;  // It has learned that there have never been any.
   bool has_passed_on(std::uint64_t log_end) const;
   bool awaits_cluster() const;
 

@@ -28,6 +28,7 @@ void CollectionUsers::add(GatewayProcess& gateway) {
     workers_.emplace_back(gateway, "worker " + std::to_string(workers_.size()), random_.fork(),
                           site, [this] { return are_writers_quiet(); });
   }
+  crews_.emplace_back(gateway, "crew" + std::to_string(crews_.size()), random_.fork(), site);
 }
 
 bool CollectionUsers::are_writers_quiet() const {
@@ -35,7 +36,8 @@ bool CollectionUsers::are_writers_quiet() const {
 }
 
 bool CollectionUsers::are_done() const {
-  return are_writers_quiet() && std::ranges::none_of(workers_, &QueueWorker::is_connected);
+  return are_writers_quiet() && std::ranges::none_of(workers_, &QueueWorker::is_connected) &&
+         std::ranges::all_of(crews_, &WorkerCrew::is_idle);
 }
 
 // An update takes longer to simulate in a large cluster.
