@@ -13,7 +13,7 @@ steward_library(gateway
     socket/access.cc socket/asio_host.cc socket/event_loop.cc socket/exposure.cc socket/gateway.cc
     socket/open_files.cc socket/revocation.cc socket/socket_stream.cc socket/tls.cc
     subscriptions/fan_out.cc subscriptions/key_waiters.cc subscriptions/log_follower.cc
-    subscriptions/outbox.cc subscriptions/subscriber.cc
+    subscriptions/outbox.cc subscriptions/subscriber.cc subscriptions/write_barrier.cc
   DEPS steward_common steward_crypto steward_service steward_connect steward_net OpenSSL::SSL
     Boost::headers HEADERS net JOINED)
 target_compile_definitions(steward_gateway PRIVATE STEWARD_VERSION="${PROJECT_VERSION}")
@@ -28,6 +28,7 @@ steward_test(gateway
     socket/access_test.cc socket/event_loop_test.cc socket/exposure_test.cc
     socket/open_files_test.cc
     subscriptions/key_waiters_test.cc subscriptions/outbox_test.cc
+    subscriptions/write_barrier_test.cc
   DEPS steward_gateway ${RAPIDCHECK_LIBRARY} HEADERS wire JOINED)
 # Its names are also those of others.
 set_source_files_properties(resp_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

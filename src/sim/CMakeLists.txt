@@ -28,7 +28,7 @@ steward_library(sim
     checks/job_ledger.cc gateways/gateway_process.cc gateways/queue_worker.cc
     gateways/redis_subscriber.cc gateways/redis_user.cc gateways/redis_writer.cc
     gateways/resp_reader.cc gateways/site_backend.cc gateways/socket.cc gateways/virtual_host.cc
-    gateways/scripted_connection.cc gateways/worker_crew.cc
+    gateways/scripted_connection.cc gateways/worker_crew.cc gateways/hasty_publisher.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_gateway steward_bodies steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_fail_on_violations(steward_sim)

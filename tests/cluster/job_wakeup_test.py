@@ -27,6 +27,17 @@ class JobWakeup(MessageCase):
         self.assertCountEqual(jobs, range(100))
         self.assertLessEqual(self.batches() - before, 15)
 
+    def test_a_write_follows_an_unconfirmed_subscription(self):
+        listener, publisher = self.connect(1), self.connect(1)
+        for redis in (listener, publisher):
+            redis.command("PING")
+        for verb, receivers in [("SUBSCRIBE", 1), ("UNSUBSCRIBE", 0)]:
+            # The second change has to wait until the cluster has answered the first.
+            listener.send([(verb, "other")])
+            publisher.command("PING")
+            listener.send([(verb, "result")])
+            self.assertEqual(publisher.command("PUBLISH", "result", "done"), receivers)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "gateway/commands/replies.h"
+#include "gateway/subscriptions/fan_out.h"
 
 namespace steward::gateway {
 
@@ -44,6 +45,7 @@ void Client::start() {
 
 void Client::close() {
   deadline_.reset();
+  hold_.reset();
   stream_->close();
   connection_.reset();
   Bytes().swap(outgoing_);
@@ -146,8 +148,11 @@ void Client::wait_readable() {
         return self->shake_hands();
       case Phase::kServing:
         self->reading_ = true;
-        if (self->wait_ == Wait::kWake) return self->resume();
-        if (self->wait_ != Wait::kInput) return;  // Its next turn reads.
+        // The input may be a SUBSCRIBE, which later writes would overtake in the queue for turns.
+        if (self->wait_ != Wait::kInput && self->wait_ != Wait::kWake &&
+            self->wait_ != Wait::kTurn) {
+          return;  // Its next turn reads.
+        }
         self->take_turn(kShortTurn);
         return self->common_.settle();
     }
@@ -226,8 +231,8 @@ void Client::after(Duration pause, void (Client::*step)()) {
 void Client::resume() {
   wait_ = Wait::kTurn;
   Turns& queue = connection_->subscriber().is_active() ? *common_.deliveries : *common_.turns;
-  queue.add([self = shared_from_this()] {
-    if (!self->connection_) return;
+  queue.add([self = shared_from_this(), taken = turns_taken_] {
+    if (!self->connection_ || self->turns_taken_ != taken) return;  // Input has given it a turn.
     self->take_turn(kLongTurn);
     self->common_.settle();
   });
@@ -244,6 +249,9 @@ void Client::tick(Duration now) {
   if (pops_since_ && is_paused_ && now - *pops_since_ >= common_.shared.request_deadline) {
     return answered(cluster_is_silent());
   }
+  if (hold_ && !request_->may_record_job && now - waits_since_ >= common_.shared.request_deadline) {
+    return refuse_write();
+  }
   if (wait_ == Wait::kWake) return resume();
   if (connection_->session().is_blocked && !watches_input_) wake();
   if (!connection_->subscriber().has_ended()) return;
@@ -257,6 +265,7 @@ void Client::take_turn(Budget budget) {
   const auto self = shared_from_this();
   if (wait_ == Wait::kInput || wait_ == Wait::kOutput) stall_ += common_.now() - waits_since_;
   wait_ = Wait::kTurn;
+  ++turns_taken_;
   // A subscriber whose messages never pause would not come to wait for input.
   reading_ |= !watches_input_ && !connection_->subscriber().outbox().empty();
   if (write(budget) && read(budget)) work(budget);
@@ -292,6 +301,7 @@ bool Client::read(Budget& budget) {
       break;
     }
     connection_->receive({common_.scratch.data(), size});
+    input_mark_ = common_.shared.fan_out->barrier().mark();
     budget.input -= size;
     gathered_ += size;
     note_moved(size);
@@ -314,8 +324,12 @@ void Client::work(Budget& budget) {
   if (request && !common_.stopping) {
     wait_ = Wait::kAnswer;
     if (request->pop) pops_since_ = common_.now();
+    request->may_record_job =
+        request->update && request->is_transaction && common_.pops->follows_a_pop(common_.now());
     request_ = std::move(request);
-    return schedule_request();
+    const bool would_overtake =
+        request_->writes && common_.shared.fan_out->barrier().blocks(input_mark_);
+    return would_overtake ? hold_write() : schedule_request();
   }
   if (request) connection_->complete(stops());
   if (!write(budget)) return;
@@ -351,6 +365,23 @@ void Client::end_pause() {
   if (is_paused_) schedule_request();
 }
 
+// The write takes no room in the scheduler meanwhile, so that ordered reads pass it. If the cluster
+// is silent, it is refused and does not wait for a second deadline, unless a job may depend on it.
+void Client::hold_write() {
+  waits_since_ = common_.now();
+  hold_ = common_.shared.fan_out->barrier().hold(input_mark_, [this](bool has_failed) {
+    const bool is_refused = has_failed && !request_->may_record_job;
+    after(0ms, is_refused ? &Client::refuse_write : &Client::release_write);
+  });
+}
+
+void Client::release_write() {
+  hold_.reset();
+  has_left_pop() ? end() : schedule_request();
+}
+
+void Client::refuse_write() { answered(cluster_is_silent()); }
+
 // False: the turn is over before all is written.
 bool Client::write(Budget& budget) {
   if (outgoing_.empty()) outgoing_.swap(connection_->output());
@@ -379,6 +410,7 @@ bool Client::write(Budget& budget) {
 void Client::answered(const Result<Bytes>& result, std::optional<PoppedElements> popped) {
   popped_ = std::move(popped);
   if (popped_ && has_left_pop()) return end();
+  if (std::exchange(hold_, nullptr)) deadline_.reset();
   request_.reset();
   pops_since_.reset();
   is_paused_ = false;

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "gateway/connection/common.h"
+#include "gateway/subscriptions/write_barrier.h"
 
 namespace steward::gateway {
 
@@ -73,6 +74,9 @@ class Client : public std::enable_shared_from_this<Client> {
   void work(Budget& budget);
   void schedule_request();
   void end_pause();
+  void hold_write();
+  void release_write();
+  void refuse_write();
   bool write(Budget& budget);
   void note_moved(std::size_t bytes);
   void note_holding();
@@ -89,6 +93,7 @@ class Client : public std::enable_shared_from_this<Client> {
   std::size_t undelivered_ = 0;  // in the socket, at waits_since_
   bool listed_ = false;          // among the strangers
   Wait wait_ = Wait::kInput;
+  std::uint64_t turns_taken_ = 0;
   Duration waits_since_{};
   Duration stall_{};       // how long the client was waited for, since it last moved much
   std::size_t moved_ = 0;  // bytes since then
@@ -100,6 +105,9 @@ class Client : public std::enable_shared_from_this<Client> {
   bool reading_ = false;      // until the socket is empty, so that a pipeline travels as one
   std::size_t gathered_ = 0;  // bytes meanwhile
   bool finished_ = false;     // the client sends no more
+
+  WriteBarrier::Mark input_mark_ = 0;  // when its last bytes were read
+  WriteBarrier::Hold hold_;            // The request has waited at the barrier since waits_since_.
 };
 
 }  // namespace steward::gateway

@@ -133,8 +133,7 @@ void Common::send(std::uint64_t number, Connection::Request request) {
         answered(number, std::move(answer), std::move(popped));
       });
   // Celery records each job in a transaction, and exits with the only copy if that times out.
-  const bool is_awaited =
-      request.pop || (request.update && request.is_transaction && pops->follows_a_pop(now()));
+  const bool is_awaited = request.pop || request.may_record_job;
   auto done =
       is_awaited ? pops->add(request.pop, now(), on_answer) : connect::Backend::Callback(on_answer);
   const Scheduler::Weight weight = scheduler.weight(number);

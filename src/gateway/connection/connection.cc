@@ -23,6 +23,9 @@ constexpr std::string_view kTransactionTooLarge = "ERR transaction exceeds 20316
 constexpr std::string_view kDiscarded = "EXECABORT Transaction discarded because of: ";
 constexpr std::string_view kRepliesTooLarge = "its replies exceed 8 MiB, send a shorter one";
 constexpr std::size_t kReplyBytesPerWork = 32;
+// Commands on subscriptions of this total cost do not count as work of a turn. Otherwise another
+// connection's write could overtake the end of a short pipeline of them.
+constexpr std::size_t kPromptSubscriptionCost = 8 << 10;
 constexpr std::size_t kCommandOverhead = 96;  // in memory, beside its arguments
 
 // What Redis takes for HTTP, too.
@@ -161,13 +164,18 @@ void Connection::resume_pop() {
 // Puts the round together. False: the turn was over first.
 bool Connection::gather(std::size_t work) {
   const std::size_t ready_before = slots_.ready_bytes();
+  std::size_t subscription_cost = 0;
   for (std::size_t done = 0;;) {
     const bool is_queued = session_.transaction.is_running();
     const ParsedCommand* next =
         is_queued ? &session_.transaction.next() : backlog_.peek(session_.authenticated);
     if (next == nullptr || (!is_queued && !fits_round(*next))) return true;
     if (done + (slots_.ready_bytes() - ready_before) / kReplyBytesPerWork >= work) return false;
-    done += 1 + next->cost / 256;
+    const bool is_on_subscriptions = next->row.as<SubscriptionVerb>() != nullptr;
+    if (is_on_subscriptions) subscription_cost += next->cost;
+    if (!is_on_subscriptions || subscription_cost > kPromptSubscriptionCost) {
+      done += 1 + next->cost / 256;
+    }
     is_queued ? run_queued() : take(backlog_.take());
   }
 }
@@ -188,6 +196,7 @@ Connection::Request Connection::make_request(std::size_t values) {
   Request out{exchange_.next(route, shared_.host.wall_clock(), whole ? SIZE_MAX : values),
               pop_.ordered_pop(), request_.atomic()};
   out.is_linearizable = !was_ordered_ && slots_.is_linearizable();
+  out.writes = out.update && exchange_.writes();
   if (out.pop && route.is_tracked) out.pop->author = author_.name();
   return out;
 }

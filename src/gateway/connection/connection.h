@@ -28,6 +28,8 @@ class Connection {
     std::optional<OrderedPop> pop = {};
     bool is_transaction = false;
     bool is_linearizable = false;  // It is set only for a query.
+    bool writes = false;           // An update may also be an ordered read.
+    bool may_record_job = false;   // The Client sets it for a transaction soon after a pop.
   };
   // What one call of advance() may do.
   struct Turn {

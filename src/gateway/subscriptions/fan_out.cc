@@ -38,7 +38,14 @@ FanOut::Handle FanOut::subscribe(const kv::Topic& topic, Subscriber& subscriber)
   const Handle handle = follower_->subscribe(topic);
   const bool is_pattern = topic.kind() == kv::Topic::PATTERN;
   members_[handle] = {&subscriber, is_pattern ? std::optional(topic.name()) : std::nullopt};
+  barrier().note_change();
   return handle;
+}
+
+bool FanOut::unsubscribe(Handle handle) {
+  const bool is_draining = follower_->drain(handle);
+  if (is_draining) barrier().note_change();
+  return is_draining;
 }
 
 void FanOut::forget(Handle handle) {

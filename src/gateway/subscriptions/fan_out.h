@@ -28,7 +28,7 @@ class FanOut {
   // The subscriber is told of the handle until it calls forget(), but never from within a method.
   Handle subscribe(const kv::Topic& topic, Subscriber& subscriber);
   // Returns whether a confirmation will follow, after the last messages.
-  bool unsubscribe(Handle handle) { return follower_->drain(handle); }
+  bool unsubscribe(Handle handle);
   // It also unsubscribes.
   void forget(Handle handle);
 
@@ -38,6 +38,7 @@ class FanOut {
   void check_confirmation();
 
   void pace_by(std::shared_ptr<Turns> turns) { follower_->pace_by(std::move(turns)); }
+  WriteBarrier& barrier() { return follower_->barrier(); }
   KeyWaiters& waiters() { return waiters_; }
   std::size_t subscriptions() const { return members_.size(); }
   std::uint64_t position() const { return follower_->position(); }

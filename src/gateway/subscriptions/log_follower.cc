@@ -45,9 +45,17 @@ void LogFollower::advance_soon() {
 
 void LogFollower::advance() {
   const std::uint64_t begun = follower_.last_begun();
-  if (follower_.last_confirmed() == begun) confirmed_at_ = begun_at_;
+  if (follower_.last_confirmed() == begun) {
+    confirmed_at_ = begun_at_;
+    barrier_.on_confirmed();
+  }
   std::vector<kv::Follower::Request> requests = follower_.take_requests();
-  if (follower_.last_begun() != begun) begun_at_ = host_.now();
+  if (follower_.last_begun() != begun) {
+    begun_at_ = host_.now();
+    barrier_.on_begun(!follower_.has_unsent_changes());
+  } else if (follower_.last_confirmed() == begun || follower_.is_idle()) {
+    barrier_.on_idle();
+  }
   for (auto& request : requests) send_after_pause(std::move(request));
   schedule_renewal();
   std::vector<Notice> notices = follower_.take_notices();
@@ -66,6 +74,7 @@ void LogFollower::schedule_turn() {
 }
 
 void LogFollower::send_after_pause(kv::Follower::Request request) {
+  if (request.kind == kv::Follower::Request::Kind::kUpdate) last_sent_ = follower_.last_begun();
   if (request.pause == 0ms) return send(std::move(request));
   const auto place = pauses_.emplace(pauses_.end());
   *place = host_.after(request.pause, [this, place, request] {
@@ -97,6 +106,10 @@ void LogFollower::on_answer(kv::Follower::Request::Kind kind, Result<connect::An
   if (answer) {
     follower_.on_result(kind, std::move(answer->result), answer->sequence);
   } else {
+    // The failure of an abandoned registration ends no change, and a disabled key is no outage.
+    const bool is_current =
+        kind == kv::Follower::Request::Kind::kUpdate && last_sent_ == follower_.last_begun();
+    if (is_current && answer.error().code != ErrorCode::kPermission) barrier_.on_failed();
     follower_.on_result(kind, answer.error(), 0);
   }
   advance();

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "client/connect/backend.h"
+#include "gateway/subscriptions/write_barrier.h"
 #include "gateway/turns.h"
 #include "service/exchange/follower.h"
 
@@ -47,6 +48,8 @@ class LogFollower : public std::enable_shared_from_this<LogFollower> {
   // When the latest registration or renewal that the cluster has answered was first sent. It is
   // meaningful once a handle is subscribed.
   Instant confirmed_at() const { return confirmed_at_; }
+  // It follows the registrations. The caller notes there the changes that writes have to wait for.
+  WriteBarrier& barrier() { return barrier_; }
 
  private:
   void advance_soon();
@@ -62,6 +65,8 @@ class LogFollower : public std::enable_shared_from_this<LogFollower> {
   Sequence& seen_;
   const Listener listener_;
   kv::Follower follower_;
+  WriteBarrier barrier_;
+  std::uint64_t last_sent_ = 0;  // the registration of the last update
   Host::Timer renewal_;
   std::list<Host::Timer> pauses_;
   std::shared_ptr<Turns> turns_ = std::make_shared<Turns>(host_);

@@ -77,6 +77,8 @@ class Follower {
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
 
   bool is_idle() const { return groups_.empty() && !registration_; }
+  // Whether changes wait for a registration that has not begun.
+  bool has_unsent_changes() const { return !changed_.empty(); }
   // All messages before it are among the notices. It is meaningful once a handle is subscribed.
   std::uint64_t position() const { return position_; }
   // A read at this sequence number sees the writes that have caused those messages.

@@ -35,6 +35,12 @@ bool is_guarded_search(const kv::Request& request) {
   return words.size() > 3 && words[0] == "SCAN" && words[3].starts_with('@');
 }
 
+// The users of a gateway send it without a login, but the rule of the key applies.
+bool is_single_publish(const kv::Request& request) {
+  return request.commands_size() == 1 && request.commands(0).args_size() == 3 &&
+         request.commands(0).args(0) == "PUBLISH";
+}
+
 template <class Message>
 Message decoded_as(const Bytes& encoded) {
   Message message;
@@ -72,7 +78,7 @@ void NaiveStore::executed(BytesView client, BytesView payload, const Bytes& resu
   if (is_guarded_search(request) && !response.values().empty()) {
     return check_old_search(asker, request.commands(0).args(3), response.values(0));
   }
-  if (request.login().empty()) {
+  if (request.login().empty() && !is_single_publish(request)) {
     if (!response.refusals().empty()) violation("permissions: an unconfined request is refused");
     return;
   }

@@ -38,8 +38,10 @@ TEST(Gateways, ServeTheirUsersAcrossOutagesAndRepeatTheirTrace) {
   for (const char* name :
        {"gateway packs the requests of several users", "gateway returns a popped element",
         "gateway waits for room in a socket", "Redis user times out",
-        "waiters of a key pop together", "crew of workers gets its jobs",
-        "Redis user repeats a pipeline", "transaction of a Redis user meets a conflict"}) {
+        "write waits for an earlier change of subscriptions",
+        "user publishes without awaiting its subscription", "waiters of a key pop together",
+        "crew of workers gets its jobs", "Redis user repeats a pipeline",
+        "transaction of a Redis user meets a conflict"}) {
     EXPECT_GT(probes.at(name), 0U) << name;
   }
 }

@@ -26,6 +26,7 @@ void MessageUsers::add(SiteId site, GatewayProcess& gateway) {
     subscribers_.emplace_back(gateway, "subscriber " + std::to_string(subscribers_.size()),
                               random_.fork(), place, is_quiet);
   }
+  publishers_.emplace_back(gateway, site, random_.fork(), place);
 }
 
 bool MessageUsers::are_idle() const { return std::ranges::all_of(hosts_, &FollowerHost::is_idle); }

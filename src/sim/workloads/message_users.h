@@ -1,10 +1,11 @@
-// The workload of permissions and messages: a confined writer, two subscribers and a watch at each
-// site, with the model that judges them. It does not move.
+// The workload of permissions and messages: a confined writer, a publisher, two subscribers and a
+// watch at each site, with the model that judges them. It does not move.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 
+#include "sim/gateways/hasty_publisher.h"
 #include "sim/gateways/redis_subscriber.h"
 #include "sim/workloads/follower_host.h"
 
@@ -28,6 +29,7 @@ class MessageUsers {
   std::deque<ConfinedWriter> writers_;
   std::deque<FollowerHost> hosts_;
   std::deque<RedisSubscriber> subscribers_;
+  std::deque<HastyPublisher> publishers_;
 };
 
 }  // namespace steward::sim
