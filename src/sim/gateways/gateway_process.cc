@@ -138,7 +138,8 @@ std::uint64_t GatewayProcess::rules_version() const {
 }
 
 bool GatewayProcess::knows_of_no_rules() const {
-  return common_->shared.permissions.is_current && rules_version() == 0;
+  const gateway::Permissions& copy = common_->shared.permissions;
+  return copy.is_current && copy.table.version() == 0;
 }
 
 bool GatewayProcess::has_passed_on(std::uint64_t log_end) const {
