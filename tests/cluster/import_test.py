@@ -8,6 +8,8 @@ import unittest
 from import_case import (BAD_ARGUMENTS, BAD_INPUT, CHANGED, COMPARING, COPYING, DEADLINE, HOST,
                          NO_CONNECTION, ImportCase, free_ports, repeat)
 
+INFO_AFTER_COMPARING = 6  # It is the number of that connection to the source.
+
 
 class Imports(ImportCase):
     clients = ("shop",)
@@ -97,11 +99,16 @@ class Imports(ImportCase):
         source = self.start_redis("--appendonly", "yes", "--appendfsync", "always",
                                   "--aof-use-rdb-preamble", "yes", "--dbfilename", "my dump.rdb")
         self.run_all(source, ("SET", "after the preamble", 1), ("SAVE",))
-        for origin in "my dump.rdb", "appendonlydir":
+        # Before version 7, the preamble and the later writes share one file.
+        parts = sorted(self.folder.glob("appendonlydir/*.1.*"))
+        (self.folder / "it's.aof.old").write_bytes(b"".join(part.read_bytes() for part in parts))
+        for origin in "my dump.rdb", "appendonlydir", "it's.aof.old":
             self.target.command("FLUSHALL")
             options = re.search("--port 6390 (.*)", self.refuse("RDB format", origin))[1]
             self.steward("import", self.start_redis(*shlex.split(options)).address)
             self.assert_same(source, self.target)
+        (self.folder / "appendonlydir/appendonly.aof.manifest").unlink()
+        self.assertIn("incremental file", self.steward("import", parts[0], code=BAD_INPUT))
 
     def test_tls_and_logins(self):
         for name in "own", "foreign":
@@ -148,6 +155,30 @@ class Imports(ImportCase):
             self.run_all(source, ("FLUSHALL",), ("SET", "a", 1))
             address = self.relay(source, "SCAN", COMPARING, lambda: source.command(*change))
             self.assertIn(words, self.steward("import", address, code=CHANGED))
+
+    def import_with_late(self, source, action, *arguments, code):
+        """Runs the action after the comparison has read the source's keys."""
+        address = self.relay(source, "INFO", INFO_AFTER_COMPARING, action)
+        return self.steward("import", address, *arguments, code=code)
+
+    def test_a_save_hides_no_write(self):
+        source = self.start_redis()
+        source.command("SET", "a", 1)
+        self.assertIn("compared again", self.import_with_late(source, lambda: source.command("SAVE"), code=0))
+        said = self.import_with_late(source, lambda: self.run_all(source, ("INCR", "a"), ("SAVE",)),
+                                     code=CHANGED)
+        self.assertRegex(said, "(?s)compared again.*the key 'a'")
+        source.command("COPY", "a", "a", "DB", 1)
+        said = self.import_with_late(source, lambda: source.command("INCR", "a"), "--database", 0, code=0)
+        self.assertIn("may miss a write", said)
+
+    def test_the_cluster_is_taken_over_during_the_comparison(self):
+        source, other = self.start_redis(), self.start_redis()
+        source.command("SET", "a", 1)
+        other.command("SET", "a", 2)
+        for action in lambda: self.target.command("FLUSHALL"), lambda: self.steward("import", other.address):
+            self.assertIn("another import", self.import_with_late(source, action, code=CHANGED))
+        self.assert_same(other, self.target)
 
     def test_a_server_that_tells_no_deadlines(self):
         source = self.start_redis("--rename-command", "PEXPIRETIME", "")

@@ -111,15 +111,13 @@ Result<Tally> check_source(Source& source) {
       progress.show(tally);
       return Status();
     };
-    const Status walked = source.walk({.visit = visit, .needs_values = false}, findings);
+    const Status walked =
+        source.walk({.visit = visit, .needs_values = false, .seeks_repeated_keys = true}, findings);
     if (!walked) return walked.error();
   }
   if (findings.has_obstacles()) {
-    const char* const remedy =
-        findings.has_unfit_keys() ? "\nChange or delete such keys at the source, or in a copy of it"
-                                  : "";
     return bad_input("nothing was imported, because the source holds:" + findings.obstacles() +
-                     remedy);
+                     findings.remedy());
   }
   if (const std::string omissions = findings.omissions(); !omissions.empty()) {
     process::remark("the import leaves out:{}\n", omissions);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cli/import/inspection.h"
+#include "process/output.h"
 #include "service/request/scores.h"
 
 namespace steward::cli::importing {
@@ -12,6 +13,7 @@ namespace {
 
 // Two deadlines that were computed from a time to live may differ by so much.
 constexpr UnixMs kInexactDeadlineMs = 1000;
+constexpr int kMostComparisons = 3;
 
 kv::Command lookup_of(const Piece& piece) {
   using enum kv::KeyType;
@@ -70,9 +72,7 @@ const char* difference_in(const Piece& piece, const kv::Response& response, int 
   return has_same_size ? nullptr : "size";
 }
 
-}  // namespace
-
-Result<Tally> compare_sides(Source& source, Target& target, const Tally& copied) {
+Result<Tally> compare_once(Source& source, Target& target, const Tally& copied) {
   const auto judge = [&source](const Piece& piece, const kv::Response& response, int first,
                                UnixMs now) -> Status {
     const char* const difference = difference_in(piece, response, first);
@@ -87,9 +87,26 @@ Result<Tally> compare_sides(Source& source, Target& target, const Tally& copied)
   if (same && !tally.has_same_keys(copied, source.now())) {
     same = source_has_changed("it no longer lists the same keys");
   }
-  if (same) same = source.check_unchanged();
   if (!same) return same.error();
   return tally;
+}
+
+}  // namespace
+
+Result<Tally> compare_sides(Source& source, Target& target, const Tally& copied) {
+  // A reset of the source's count until now does no harm, because the comparison follows.
+  if (const auto early = source.check_unchanged(); !early) return early.error();
+  for (int i = 0; i < kMostComparisons; ++i) {
+    if (i > 0) process::remark("the source has saved or restarted, so it is compared again\n");
+    auto tally = compare_once(source, target, copied);
+    if (!tally) return tally;
+    const auto is_certain = source.check_unchanged();
+    if (!is_certain) return is_certain.error();
+    if (*is_certain) return tally;
+  }
+  return Error{ErrorCode::kCorrupt,
+               "the source has saved or restarted during each comparison, which can hide writes: "
+               "stop its writers and any job that runs BGSAVE, and repeat the import"};
 }
 
 }  // namespace steward::cli::importing

@@ -21,6 +21,14 @@ TEST(Comparison, ItFindsEachKindOfDifference) {
   }
 }
 
+TEST(Comparison, ItNeedsOnePassWithoutAResetOfTheCountOfWrites) {
+  ImportRig rig;
+  rig.source.resets = 3;
+  EXPECT_TRUE(rig.imports());
+  rig.source.resets = 4;
+  EXPECT_FALSE(rig.imports());
+}
+
 TEST(Comparison, AKeyMayLeaveEitherSideOnlyByExpiry) {
   ImportRig rig;
   rig.source.text = resp({"SET a 1", "SET b 1 PXAT 4000000000000"});

@@ -22,13 +22,16 @@ class Copier {
         tally_(source.now()),
         start_(std::make_shared<Bookmark>(Bookmark{0, tally_})) {}
 
-  Result<Tally> run() {
+  Result<Tally> run(const AfterCopy& after_copy) {
     // The leftovers of an interrupted import go first, because they take room.
     if (Status fenced = fence_.renew(); !fenced) return fenced.error();
     Status copied = check_room(source_, target_, checked_);
     if (copied) copied = copy_with_repeats();
     if (has_lost_fence_) return copied.error();
+    if (copied) copied = after_copy(tally_);
     const Status removed = fence_.remove();
+    // Another import explains a difference better than the comparison does.
+    if (!removed && removed.error().code == ErrorCode::kCorrupt) return removed.error();
     if (!copied) return copied.error();
     if (!removed) return removed.error();
     return tally_;
@@ -88,8 +91,9 @@ class Copier {
 
 }  // namespace
 
-Result<Tally> copy_source(Source& source, Target& target, const Tally& checked) {
-  return Copier(source, target, checked).run();
+Result<Tally> copy_source(Source& source, Target& target, const Tally& checked,
+                          const AfterCopy& after_copy) {
+  return Copier(source, target, checked).run(after_copy);
 }
 
 }  // namespace steward::cli::importing

@@ -113,6 +113,18 @@ TEST(Copy, AnEarlierImportYieldsToALaterOne) {
   EXPECT_TRUE(rig.target.run({command_of({"SET", "a", "b"})}, later.watch()));
 }
 
+TEST(Copy, AnImportThatIsEndingYieldsToo) {
+  ImportRig rig;
+  Fence earlier(rig.target);
+  ASSERT_TRUE(earlier.renew());
+  rig.cluster.fate_of = [&rig, deletion = rig.cluster.updates + 2](int update) {
+    if (update == deletion) rig.ask("SET steward-import:running later");
+    return Fate::kAnswered;
+  };
+  EXPECT_TRUE(fails_with(earlier.remove(), "another import"));
+  EXPECT_EQ(rig.ask("GET steward-import:running").bulk(), "later");
+}
+
 TEST(Copy, ACollectionWithAWrongCountReplacesNothing) {
   ImportRig rig;
   rig.ask("SET set old");

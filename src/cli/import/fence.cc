@@ -49,7 +49,8 @@ Status Fence::try_renew() {
   const auto before = target_.run({command_of({"GET", kFenceKey}), watch});
   if (!before) return before.error();
   const kv::Value& owner = before->values(0);
-  if (!watch_.empty() && owner.bulk() != run_) {
+  // The key may be missing after an unconfirmed removal, but it may not be another import's.
+  if (owner.has_bulk() ? has_owned_ && owner.bulk() != run_ : !watch_.empty()) {
     return Error{ErrorCode::kCorrupt,
                  "another import has begun, or the cluster was emptied: run one import at a time, "
                  "and repeat this one"};
@@ -58,6 +59,7 @@ Status Fence::try_renew() {
   const auto after = target_.run({command_of({"SET", kFenceKey, run_}), watch}, watch_in(*before));
   if (!after) return after.error();
   watch_ = watch_in(*after);
+  has_owned_ = true;
   return needs_sweep_ ? sweep() : Status();
 }
 

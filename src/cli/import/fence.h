@@ -36,6 +36,7 @@ class Fence {
   const std::string run_;  // It is random, and is the value of the key.
   Bytes watch_;            // It is empty unless the key is known to have had that value.
   std::uint64_t names_ = 0;
+  bool has_owned_ = false;
   bool needs_sweep_ = false;
 };
 

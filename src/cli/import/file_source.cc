@@ -31,7 +31,8 @@ Result<OpenFile> open_file(const std::string& path) {
   struct stat facts {};
   if (::stat(path.c_str(), &facts) != 0) return failure();
   if (!S_ISREG(facts.st_mode)) {
-    return bad_input(path + " is no regular file: save it as one, because it is read three times");
+    return bad_input(path +
+                     " is no regular file: save it as one, because it is read several times");
   }
   std::FILE* const opened = std::fopen(path.c_str(), "rbe");
   if (opened == nullptr) return failure();
@@ -45,39 +46,52 @@ Result<OpenFile> open_file(const std::string& path) {
   return OpenFile{read, {facts.st_ino, facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec}};
 }
 
+std::string shell_word(const std::filesystem::path& path) {
+  std::string word = "'";
+  for (const char one : path.string()) word += one == '\'' ? "'\\''" : std::string(1, one);
+  return word + "'";
+}
+
+// The header of an RDB preamble has one of these fields with the value 1.
+bool is_preamble(BytesView start) {
+  return start.find("aof-preamble\xc0\x01") != BytesView::npos ||
+         start.find("aof-base\xc0\x01") != BytesView::npos;
+}
+
 // An RDB preamble is served as an append-only file, so that the writes after it count too.
-std::string options_that_serve(const AppendOnlyFiles& files) {
+std::string options_that_serve(const AppendOnlyFiles& files, BytesView start) {
   std::error_code ignored;
   const auto folder = std::filesystem::weakly_canonical(
       std::filesystem::absolute(files.base, ignored).parent_path(), ignored);
   if (!files.manifest.empty()) {
-    return fmt::format("--dir '{}' --appendonly yes --appenddirname '{}' --appendfilename '{}'",
-                       folder.parent_path().string(), folder.filename().string(),
-                       files.manifest.stem().string());
+    return fmt::format("--dir {} --appendonly yes --appenddirname {} --appendfilename {}",
+                       shell_word(folder.parent_path()), shell_word(folder.filename()),
+                       shell_word(files.manifest.stem()));
   }
-  return fmt::format(
-      "--dir '{}' {} '{}'", folder.string(),
-      files.base.extension() == ".aof" ? "--appendonly yes --appendfilename" : "--dbfilename",
-      files.base.filename().string());
+  const bool is_log = files.base.extension() == ".aof" || is_preamble(start);
+  return fmt::format("--dir {} {} {}", shell_word(folder),
+                     is_log ? "--appendonly yes --appendfilename" : "--dbfilename",
+                     shell_word(files.base.filename()));
 }
 
 Status check_format(const AppendOnlyFiles& files, const OpenFile& base) {
-  std::array<char, 8> buffer{};
+  std::array<char, 256> buffer{};
   const auto bytes = base.read(0, buffer);
   const BytesView start(buffer.data(), bytes ? *bytes : 0);  // The walk reports a failure.
   if (start.starts_with("REDIS") || start.starts_with("VALKEY")) {
     return bad_input(fmt::format(
         "{} is in the RDB format. Import from the server that uses it. If none runs, start one:\n"
         "  {}-server --bind 127.0.0.1 --port 6390 --save '' {}\n"
-        "  steward import redis://127.0.0.1:6390",
+        "  steward import redis://127.0.0.1:6390\n"
+        "With --appendonly, the server may move or change the file, so keep a copy",
         files.base.string(), start.starts_with("REDIS") ? "redis" : "valkey",
-        options_that_serve(files)));
+        options_that_serve(files, start)));
   }
   if (start.empty() || start.find_first_of("*#\r\n") == 0) return {};
   return bad_input(fmt::format(
       "{} begins with {}, so it is neither a backup nor an append-only file. If it is compressed, "
       "unpack it, and if an editor has saved it, use the original",
-      files.base.string(), in_quotes(start)));
+      files.base.string(), in_quotes(start.substr(0, 8))));
 }
 
 Result<std::pair<std::string, OpenFile>> open_base(const std::string& path) {
@@ -85,7 +99,10 @@ Result<std::pair<std::string, OpenFile>> open_base(const std::string& path) {
   if (!files) return files.error();
   const auto base = open_file(files->base);
   if (!base) return base.error();
-  if (Status known = check_format(*files, *base); !known) return known.error();
+  // A server finds the incremental files only through a manifest, so otherwise their error is
+  // first.
+  const Status known = check_format(*files, *base);
+  if (!known && !files->manifest.empty()) return known.error();
   for (const std::filesystem::path& name : files->incremental) {
     const auto file = open_file(name);
     if (!file) return file.error();
@@ -95,6 +112,7 @@ Result<std::pair<std::string, OpenFile>> open_base(const std::string& path) {
         "BGREWRITEAOF, or import from the running server",
         name.string()));
   }
+  if (!known) return known.error();
   return std::pair(files->base.string(), *base);
 }
 
@@ -110,10 +128,10 @@ class FileSource final : public Source {
     return walk_file({name_, base_.read, database_, now()}, walk, findings);
   }
 
-  Status check_unchanged() override {
+  Result<bool> check_unchanged() override {
     const auto base = open_base(path_);
     if (!base) return source_has_changed(base.error().message);
-    if (base->second.version == base_.version) return {};
+    if (base->second.version == base_.version) return true;
     return source_has_changed(name_ + " was written or replaced");
   }
 

@@ -4,11 +4,12 @@
 
 #include <algorithm>
 #include <optional>
-#include <unordered_set>
 #include <utility>
 
 #include "cli/cluster/command_file.h"
 #include "cli/import/piece_cutter.h"
+#include "cli/import/repeated_keys.h"
+#include "process/output.h"
 #include "service/request/reply.h"
 #include "service/request/words.h"
 
@@ -16,8 +17,6 @@ namespace steward::cli::importing {
 namespace {
 
 constexpr std::uint64_t kBytesBetweenPositions = 64 << 10;
-// A key that recurs after so many others is noticed only by the final comparison.
-constexpr std::size_t kRememberedKeys = 8192;
 constexpr std::size_t kLongestCommandName = 64;
 
 // The first two words of a command. At the end of the file, or after a failure, it has no name.
@@ -54,8 +53,12 @@ std::optional<kv::KeyType> type_added_by(BytesView command) {
 // Each method begins at the command in `head_`, and leaves the next unread one there.
 class FileWalk {
  public:
-  FileWalk(const CommandInput& input, const Walk& walk, Findings& findings)
-      : input_(input), findings_(findings), in_(input.read), cutter_(walk, findings) {
+  FileWalk(const CommandInput& input, const Walk& walk, Findings& findings, NameVisitor note_name)
+      : input_(input),
+        findings_(findings),
+        in_(input.read),
+        cutter_(walk, findings),
+        note_name_(std::move(note_name)) {
     if (walk.from > 0) database_ = input.database.number();
     go_to(walk.from);
   }
@@ -145,10 +148,7 @@ class FileWalk {
   // Returns false if the key is left out.
   bool begin(const Key& key) {
     if (!in_.ok() || !is_wanted()) return false;
-    if (recent_.size() == kRememberedKeys) recent_.clear();
-    if (key.name.size() <= limits::kMaxKeyBytes && !recent_.insert(key.name).second) {
-      findings_.add(Finding::kRepeatedKey, in_quotes(key.name));
-    }
+    if (note_name_ && key.name.size() <= limits::kMaxKeyBytes) note_name_(key.name);
     if (key.has_expired(input_.now)) {
       findings_.add(Finding::kExpiredKey, in_quotes(key.name));
       return false;
@@ -246,17 +246,25 @@ class FileWalk {
   Findings& findings_;
   RespReader in_;
   PieceCutter cutter_;
+  const NameVisitor note_name_;  // It may be empty.
   Head head_;
   std::optional<std::uint64_t> database_;  // It is unset before the first key or SELECT.
   bool has_reported_database_ = false;
   std::uint64_t marked_ = 0;
-  std::unordered_set<Bytes> recent_;
 };
 
 }  // namespace
 
 Status walk_file(const CommandInput& input, const Walk& walk, Findings& findings) {
-  return FileWalk(input, walk, findings).run();
+  if (!walk.seeks_repeated_keys) return FileWalk(input, walk, findings, {}).run();
+  int passes = 0;
+  const auto list = [&](const NameVisitor& note_name) {
+    if (++passes == 1) return FileWalk(input, walk, findings, note_name).run();
+    process::remark("looking for keys that the file writes twice (pass {})\n", passes);
+    Findings known;
+    return FileWalk(input, {[](const Piece&) { return Status(); }}, known, note_name).run();
+  };
+  return find_repeated_keys(list, findings);
 }
 
 bool has_writes(const RespReader::Input& input) {

@@ -56,8 +56,12 @@ bool Findings::has_obstacles() const {
   return !cases_.empty() && is_obstacle(cases_.begin()->first);
 }
 
-bool Findings::has_unfit_keys() const {
-  return !cases_.empty() && cases_.begin()->first < Finding::kFurtherDatabase;
+const char* Findings::remedy() const {
+  if (cases_.contains(Finding::kRepeatedKey)) {
+    return "\nLoad the file into a Redis server, and import from that server";
+  }
+  const bool has_unfit_keys = !cases_.empty() && cases_.begin()->first < Finding::kFurtherDatabase;
+  return has_unfit_keys ? "\nChange or delete such keys at the source, or in a copy of it" : "";
 }
 
 std::string Findings::lines(bool of_obstacles) const {

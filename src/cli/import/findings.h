@@ -30,7 +30,7 @@ class Findings {
  public:
   void add(Finding kind, std::string example);
   bool has_obstacles() const;
-  bool has_unfit_keys() const;  // These are all obstacles but further databases.
+  const char* remedy() const;  // It is empty, or a further line for the obstacles.
 
   // Each has one indented line for each kind, which begins with a line break.
   std::string obstacles() const { return lines(true); }

@@ -114,24 +114,29 @@ Status import_keys(Source& source, Target& target, bool only_checks) {
     if (room) fmt::print("{} keys can be imported. Nothing was written.\n", checked->keys());
     return room;
   }
-  const auto copied = importing::copy_source(source, target, *checked);
+  std::uint64_t matching = 0;
+  const auto compare = [&](const Tally& written) -> Status {
+    stopwatch.report("copied", written);
+    const auto compared = importing::compare_sides(source, target, written);
+    if (!compared) return compared.error();
+    stopwatch.report("compared", *compared);
+    matching = compared->keys();
+    return {};
+  };
+  const auto copied = importing::copy_source(source, target, *checked, compare);
   if (!copied) {
     if (importing::is_unanswered(copied.error())) {
       process::remark("the import is incomplete, and it is safe to repeat it\n");
     }
     return copied.error();
   }
-  stopwatch.report("copied", *copied);
-  const auto compared = importing::compare_sides(source, target, *copied);
-  if (!compared) return compared.error();
-  stopwatch.report("compared", *compared);
   // A confined client may not count the keys.
   const auto all = target.run({importing::command_of({"DBSIZE"})});
   if (all && std::cmp_greater(all->values(0).integer(), copied->keys())) {
     process::remark("the cluster also holds {} keys that the source does not have\n",
                     static_cast<std::uint64_t>(all->values(0).integer()) - copied->keys());
   }
-  fmt::print("{} keys are imported, and match the source.\n", compared->keys());
+  fmt::print("{} keys are imported, and match the source.\n", matching);
   return {};
 }
 

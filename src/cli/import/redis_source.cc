@@ -38,6 +38,20 @@ struct ServerFacts {
     return text.find("\n" + line + "\r") != Bytes::npos;
   }
   std::uint64_t writes() const { return number_after(text, "\nrdb_changes_since_last_save:"); }
+
+  BytesView line_of(const std::string& field) const {
+    const BytesView rest =
+        BytesView(text).substr(std::min(text.find("\n" + field + ":"), text.size()));
+    return rest.substr(0, rest.find('\r'));
+  }
+  // A save or a restart resets the count of writes.
+  bool continues_count_of(const ServerFacts& earlier) const {
+    for (const char* field :
+         {"run_id", "rdb_saves", "rdb_last_save_time", "rdb_bgsave_in_progress"}) {
+      if (line_of(field) != earlier.line_of(field)) return false;
+    }
+    return writes() >= earlier.writes();
+  }
 };
 
 ServerFacts ask_for_facts(RedisConnection& redis) {
@@ -58,7 +72,7 @@ class RedisSource final : public Source {
   RedisSource(const RedisOptions& options, ServerFacts facts, UnixMs lead)
       : options_(options),
         database_{options.address.database},
-        first_(std::move(facts)),
+        latest_(std::move(facts)),
         lead_(lead) {}
 
   Status walk(const Walk& walk, Findings& findings) override {
@@ -87,14 +101,22 @@ class RedisSource final : public Source {
 
   // The server's count also shows a write to a key that was compared already. It says nothing if it
   // includes other databases, or the expiries that a replica gets as deletions.
-  Status check_unchanged() override {
+  Result<bool> check_unchanged() override {
     RedisConnection redis(options_);
-    const ServerFacts last = ask_for_facts(redis);
-    if (counts_our_writes(first_) && counts_our_writes(last) && last.writes() > first_.writes()) {
-      return source_has_changed(
-          fmt::format("its count of writes has grown by {}", last.writes() - first_.writes()));
+    const ServerFacts earlier = std::exchange(latest_, ask_for_facts(redis));
+    if (Status answered = redis.status(); !answered) return answered.error();
+    const bool is_continued = latest_.continues_count_of(earlier);
+    const std::uint64_t growth = latest_.writes() - std::min(latest_.writes(), earlier.writes());
+    if (counts_our_writes(earlier) && counts_our_writes(latest_)) {
+      if (growth == 0) return is_continued;
+      return source_has_changed(fmt::format("its count of writes has grown by {}", growth));
     }
-    return redis.status();
+    if ((growth > 0 || !is_continued) && !std::exchange(has_warned_, true)) {
+      process::remark(
+          "warning: the source's count of writes has changed. It is a replica or has other "
+          "databases, so the import may miss a write: make sure that its writers were stopped\n");
+    }
+    return true;
   }
 
   UnixMs now() const override { return wall_clock() + lead_ + kClockMarginMs; }
@@ -107,9 +129,10 @@ class RedisSource final : public Source {
 
   const RedisOptions options_;
   const Database database_;
-  const ServerFacts first_;
+  ServerFacts latest_;
   const UnixMs lead_;  // The server's clock is ahead of this machine's by at most so much.
   std::optional<std::uint64_t> longest_string_;
+  bool has_warned_ = false;
 };
 
 }  // namespace

@@ -48,6 +48,7 @@ struct Walk {
   std::function<Status(Piece)> visit;  // An error ends the walk.
   std::uint64_t from = 0;
   bool needs_values = true;  // Otherwise strings may be empty, and deadlines may be missing.
+  bool seeks_repeated_keys = false;
 };
 
 // The value of --database.
@@ -66,8 +67,9 @@ class Source {
 
   // An obstacle is in `findings` before the piece that has it is visited.
   virtual Status walk(const Walk& walk, Findings& findings) = 0;
-  // Fails if the source shows a write since it was opened.
-  virtual Status check_unchanged() = 0;
+  // Fails if the source shows a write since it was opened or last asked. It returns false if the
+  // source's count of writes was reset in that time, which may hide one.
+  virtual Result<bool> check_unchanged() = 0;
   // No key with a later deadline has expired, by the source's clock or by this machine's.
   virtual UnixMs now() const = 0;
 };

@@ -52,12 +52,13 @@ struct TextSource final : Source {
   Bytes text;
   UnixMs time = wall_clock();
   std::uint64_t last_start = 0;
+  int resets = 0;  // So many checks find that the count of writes was reset.
 
   Status walk(const Walk& walk, Findings& findings) override {
     last_start = walk.from;
     return walk_file({"file", input_of(text), {}, time}, walk, findings);
   }
-  Status check_unchanged() override { return {}; }
+  Result<bool> check_unchanged() override { return resets-- <= 0; }
   UnixMs now() const override { return time; }
 };
 
@@ -128,14 +129,16 @@ struct ImportRig {
     return response.values(0);
   }
 
-  Result<Tally> copy() {
+  Result<Tally> copy(const AfterCopy& after_copy = [](const Tally&) { return Status(); }) {
     const auto checked = check_source(source);
-    return checked ? copy_source(source, target, *checked) : checked;
+    return checked ? copy_source(source, target, *checked, after_copy) : checked;
   }
 
   ::testing::AssertionResult imports() {
-    auto done = copy();
-    if (done) done = compare_sides(source, target, *done);
+    const auto done = copy([this](const Tally& copied) {
+      const auto compared = compare_sides(source, target, copied);
+      return compared ? Status() : compared.error();
+    });
     return done ? ::testing::AssertionSuccess()
                 : ::testing::AssertionFailure() << done.error().message;
   }
