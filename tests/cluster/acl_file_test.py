@@ -125,6 +125,7 @@ class Loading(FileCase):
                             ("user bob +get|key", "only for SELECT"),
                             ("user bob +@all -select|1", "no such command"),
                             ("user bob +@all -flushal", "no such command"),
+                            ("user bob +@all -memory|usag", "no such command"),
                             ("user bob +@all -@json", "no such category"),
                             ("user bob db=1", "not a word"),
                             ("user bob ~* ~a", "all keys already"),
@@ -178,6 +179,21 @@ class Loading(FileCase):
         self.assertEqual(saved.stat().st_mode & 0o777, 0o600)
         self.assertIn("user eve off ~* reset", self.steward("acl load", "saved.acl"))
         self.assertIn("written over", self.steward("acl save", "users.acl", code=REFUSED))
+
+    def test_saving_and_loading_changes_nothing(self):
+        for words in ("--key operator -- ~a +get", "--user ann -- +@write +delifeq",
+                      "--user bob -- -getany +@read -mget", "--user eve -- +touch|a -memory|other"):
+            self.steward("acl set", words)
+        before = self.rules()
+        self.steward("acl save", "saved.acl")
+        self.assertIn("with 0 changes", self.steward("acl load", "saved.acl"))
+        self.assertEqual(self.rules(), before)
+        self.assertIn("-delifeq", self.load("user ann +@write"))
+
+    def test_a_load_that_exceeds_one_update_is_refused(self):
+        old, new = ("".join(f"user {start}{number:063} on\n" for number in range(10500)) for start in "ab")
+        self.load(old)
+        self.assertIn("first delete some", self.load(new, code=REFUSED))
 
 
 class BesideRedis(FileCase):

@@ -81,7 +81,7 @@ bool has_unportable_range(BytesView pattern) {
   return false;
 }
 
-Status apply_file_word(FileRule& line, BytesView word) {
+Status apply_file_word(FileRule& line, BytesView word, bool is_saved) {
   if (word.find_first_of("><#!") == 0) {
     if (line.of_client) return bad_input("only users have passwords");
     line.rule.set_nopass(false);
@@ -91,14 +91,15 @@ Status apply_file_word(FileRule& line, BytesView word) {
     return bad_input(
         "Steward does not support selectors: remove this one, or give its rights to another user");
   }
-  if (Status known = check_command_word(word); !known) return known;
+  const bool is_exempt = is_saved && is_legacy_command_word(word);
+  if (Status known = check_command_word(word); !known && !is_exempt) return known;
   const std::string lower = kv::lower_case(word);
   if (lower == "alldbs") return {};  // Valkey writes this for a user who may use every database.
   if (kv::has_word("nopass resetpass reset", lower)) line.passwords = {};
   return kv::apply_word(line.rule, word, line.of_client);
 }
 
-Result<FileRule> parse_acl_line(BytesView text) {
+Result<FileRule> parse_acl_line(BytesView text, bool is_saved) {
   if (text.size() > kMaxAclLineBytes) return bad_input("a line has at most 32 KiB");
   std::vector<BytesView> words = split_acl_line(text);
   drop_acl_comment(words);
@@ -109,7 +110,7 @@ Result<FileRule> parse_acl_line(BytesView text) {
   line.of_client = kv::lower_case(words[0]) == "key";
   line.name = words[1];
   for (std::size_t i = 2; i < words.size(); ++i) {
-    if (const Status applied = apply_file_word(line, words[i]); !applied) {
+    if (const Status applied = apply_file_word(line, words[i], is_saved); !applied) {
       return mistake_in_word(words[i], i - 1, applied.error());
     }
   }
@@ -136,7 +137,7 @@ struct AclLines {
       return bad_input("it contains a carriage return or a zero byte: save the file as plain text");
     }
     if (text.empty() || text.starts_with('#') || text == "\x1a") return {};
-    auto line = parse_acl_line(text);
+    auto line = parse_acl_line(text, is_saved);
     if (!line) return line.error();
     if (!is_saved && has_unportable_pattern(line->rule)) {
       return bad_input(
@@ -221,6 +222,7 @@ Status write_acl_file(const std::string& path, const kv::RuleSet& rules) {
   return write_whole_file(path, is_saved_acl, [&](std::FILE* file) {
     fmt::print(file, "{}\n", kSavedAclHeading);
     for (const auto& [name, rule] : table.clients()) {
+      if (name.empty()) continue;  // This entry repeats the rule of the operator's key.
       fmt::print(file, "key {} {}\n", name, loadable_words(rule, true));
     }
     for (auto& [name, rule] : users) {

@@ -1,9 +1,12 @@
 #include "cli/acl/load_order.h"
 
+#include <algorithm>
 #include <chrono>
 
+#include "cli/acl/redis_commands.h"
 #include "process/output.h"
 #include "service/access/rule_table.h"
+#include "wire/limits.h"
 
 namespace steward::cli {
 namespace {
@@ -34,6 +37,29 @@ Status check_room_for_hashes(const std::vector<FileRule>& file) {
   return bad_input("the rules would exceed 1 MiB together: remove some from the file");
 }
 
+// Saving and loading can reword a user's commands without changing their meaning.
+FileRule in_present_words(FileRule line, const kv::RuleTable& table) {
+  const auto present = table.users().find(line.name);
+  if (line.of_client || present == table.users().end()) return line;
+  kv::AccessRule reloaded = present->second;
+  name_extra_commands(reloaded);
+  narrow_to_redis(reloaded);
+  if (std::ranges::equal(reloaded.commands(), line.rule.commands())) {
+    *line.rule.mutable_commands() = present->second.commands();
+  }
+  return line;
+}
+
+// Servers do not answer an update that is too large.
+Status check_room_in_update(const kv::RulesOrder& order) {
+  constexpr std::size_t kEnvelopeBytes = 16 << 10;
+  if (order.ByteSizeLong() + kEnvelopeBytes <= limits::kMaxUpdateBytes) return {};
+  return bad_input(
+      "no rule has changed, because the file's rules and the names of the users to delete exceed "
+      "one update of 2 MiB: first delete some of those users, for example by loading a shortened "
+      "file of `steward acl save`");
+}
+
 }  // namespace
 
 Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet before) {
@@ -50,7 +76,7 @@ Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet be
       process::remark("hashing passwords: {} of {} rules are done\n", done, file.size());
       shown_at = now;
     }
-    const FileRule& line = file[done];
+    const FileRule line = in_present_words(file[done], old);
     kv::RuleEdit& edit = *load.order.add_edits() = edit_of_line(line);
     if (line.of_client) continue;
     const auto hashes = line.passwords.hashes(omitted[line.name]);
@@ -67,6 +93,7 @@ Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet be
   }
   kv::RuleTable next = old;
   if (Status fits = next.follow(load.order, Rules::newest()); !fits) return fits.error();
+  if (Status fits = check_room_in_update(load.order); !fits) return fits.error();
   load.changes_rules = !next.has_same_rules(old);
   load.after = next.shown_to("", true);
   return load;

@@ -89,6 +89,12 @@ Status check_command_word(BytesView word) {
   return bad_input(message);
 }
 
+bool is_legacy_command_word(BytesView word) {
+  const std::string container = kv::lower_case(word.substr(0, word.find('|')));
+  return word.find_first_of("+-") == 0 &&
+         kv::has_word("eval_ro evalsha_ro memory randomkey touch wait", container.substr(1));
+}
+
 void narrow_to_redis(kv::AccessRule& rule) {
   for (const ExtraCommand& extra : kExtraCommands) {
     if (exceeds_redis(rule, extra)) {

@@ -11,6 +11,9 @@ namespace steward::cli {
 // argument that Steward cannot check. It passes all other words.
 Status check_command_word(BytesView word);
 
+// Steward 0.4 lacked some of today's commands, and accepted any subcommand of those in a rule.
+bool is_legacy_command_word(BytesView word);
+
 // Some categories have more commands here than in Redis. For example, "+@read -mget" would allow
 // GETANY, which does what MGET does. This function forbids each such command unless the rule allows
 // it by name, or allows its equivalent in Redis.

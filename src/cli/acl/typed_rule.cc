@@ -47,6 +47,7 @@ Result<std::string> word_for_servers(const std::string& word, const kv::AccessRu
   if (word.starts_with('#') && word.size() > 1 && from_hex(word.substr(1))) {
     return bad_input("give the password itself, or import Redis' hash with `steward acl load`");
   }
+  if (is_legacy_command_word(word)) return word;
   if (Status known = check_command_word(word); !known) return known.error();
   return word;
 }
