@@ -51,7 +51,6 @@ struct Call {
   const Setting& setting;
   std::uint64_t ordinal = 0;            // It varies the random choices within a request.
   std::uint64_t collection_budget = 0;  // Beyond it, a command says kTooManyMembers.
-  std::uint64_t spare_work = 0;  // A command may spend so much on work that it could also put off.
   bool is_in_script = false;
   std::uint64_t memory_reserve = 0;  // A collection may grow so many bytes beyond maxmemory.
   mutable std::optional<Limit> limit_met = {};  // It is the outcome, beside the reply.

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "common/split_mix.h"
+#include "service/commands/request_trace.h"
 #include "service/data/keyspace.h"
 #include "service/request/blocking.h"
 #include "service/request/reply.h"
@@ -22,6 +23,13 @@ constexpr std::uint64_t kAllowedPerPaidUnit = 8;
 constexpr std::uint64_t kFreedForEachAdded = 2;
 constexpr std::uint64_t kPricePerOpenedKey = 2048;
 constexpr std::uint64_t kPricePerReplyPart = 192;
+// These two are part of Feature::kLargeRangeRemovals, and bound the work of a whole request.
+constexpr std::uint64_t kMaxErasingWork = 64'000'000;
+constexpr std::uint64_t kMaxErasingWorkInScripts = 16'000'000;
+
+std::uint64_t paid_for(Draft::Work work) {
+  return work.budgeted + work.allowed / kAllowedPerPaidUnit;
+}
 
 bool is_allowed_descents(const CommandSpec& spec) {
   return spec.is_on_collections() && spec.work != Work::kWholeCollections;
@@ -52,7 +60,9 @@ void CollectionCall::write(CollectionHandler handler, Keyspace& map, const Call&
   if (map.unmoved_bytes() > 0) return call.meet(Limit::kStillMoving, reply);
   CollectionCall running(map, call);
   handler(running, reply);
-  if (!running.finish(reply) || running.changes_.empty()) return;
+  const bool has_succeeded = running.finish(reply);
+  (has_succeeded ? call.setting.trace->erasing_work : call.work) += running.erasing_work_;
+  if (!has_succeeded || running.changes_.empty()) return;
   if (reply.ByteSizeLong() > call.reply_budget) return;
   running.sweep();
   running.has_room() ? running.commit(map) : call.meet(Limit::kOutOfMemory, reply);
@@ -60,8 +70,7 @@ void CollectionCall::write(CollectionHandler handler, Keyspace& map, const Call&
 
 // Returns false if the reply has become an error.
 bool CollectionCall::finish(Value& reply) {
-  const auto [budgeted, allowed] = draft_.work();
-  call_.work += budgeted + allowed / kAllowedPerPaidUnit;
+  call_.work += paid_for(draft_.work());
   if (!error_.empty()) return set_error(reply, error_), false;
   if (!limit_ && draft_.is_over_budget()) limit_ = Limit::kTooManyMembers;
   if (limit_) call_.meet(*limit_, reply);
@@ -76,9 +85,11 @@ bool CollectionCall::is_repeated(const Change& change) const {
 // A write sweeps for as long as it has worked itself, so that stale names do not pile up. It pays
 // only for a large excess, which very long names with a common beginning can cause.
 void CollectionCall::sweep() {
+  Collection& collection = changes_.front().open->collection;
+  if (!collection.has_stale_names()) return;
   const std::uint64_t own = draft_.work().total();
-  changes_.front().open->collection.sweep(std::min(own, kMaxCollectionWork));
-  const std::uint64_t swept = draft_.work().total() - own;
+  const std::uint64_t swept =
+      draft_.run_aside([&] { collection.sweep(std::min(own, kMaxCollectionWork)); }).total();
   call_.work += swept - std::min(swept, 2 * own);
 }
 
@@ -249,6 +260,15 @@ void CollectionCall::changed() {
 void CollectionCall::trimmed() {
   is_trim_ = true;
   changed();
+}
+
+void CollectionCall::remove_range(Collection& sorted_set, Ranks ranks) {
+  if (!rules().has(Feature::kLargeRangeRemovals)) return sorted_set.erase(ranks);
+  if (!goes_on()) return;
+  const std::uint64_t most = call_.is_in_script ? kMaxErasingWorkInScripts : kMaxErasingWork;
+  const std::uint64_t left = most - std::min(most, call_.setting.trace->erasing_work);
+  erasing_work_ = paid_for(draft_.run_aside([&] { ranks = sorted_set.erase_within(ranks, left); }));
+  sorted_set.drop(ranks);
 }
 
 // --- replies

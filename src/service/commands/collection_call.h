@@ -32,7 +32,6 @@ class CollectionCall {
   void fail(std::string_view error);
   void fail(Limit limit);
   bool goes_on() const;  // No error has occurred, and no limit is passed.
-  std::uint64_t spare_work() const { return call_.spare_work; }
   void charge(std::uint64_t work) { draft_.charge(work); }
   // Work in proportion to the arguments is cheap, and is done even on a spent budget. This allows
   // the next descent into the collection, and storing so many bytes.
@@ -67,6 +66,7 @@ class CollectionCall {
   void changed();  // This is for the first key, with the event of the row.
   // Likewise, but it earns no reserve beyond maxmemory, because producers trim collections too.
   void trimmed();
+  void remove_range(Collection& sorted_set, Ranks ranks);
 
   // --- Parts of long replies are made here, so that they are counted.
 
@@ -102,6 +102,7 @@ class CollectionCall {
   std::optional<OpenKey> replacement_;
   std::map<KeyType, Collection> placeholders_;  // They stand for all keys after an error.
   std::vector<Change> changes_;
+  std::uint64_t erasing_work_ = 0;  // as in RequestTrace
   bool is_trim_ = false;
   std::string error_;
   std::optional<Limit> limit_;

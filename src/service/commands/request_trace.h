@@ -45,6 +45,9 @@ struct RequestTrace {
   std::vector<Receivers> receivers;  // of each PUBLISH
   Permit permit;
   std::uint32_t work_factor = 1;
+  // This work has spared sorted sets stale names. What is undone counts as ordinary work instead,
+  // because a replay omits it.
+  std::uint64_t erasing_work = 0;
 };
 
 }  // namespace steward::kv

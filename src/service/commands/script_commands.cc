@@ -127,7 +127,6 @@ class ScriptCommands {
     }
     const auto left =
         static_cast<std::uint64_t>(std::max<std::int64_t>(script::hooks::host.work_left, 0));
-    const std::uint64_t half = script::kMaxWork * setting_.work_factor / 2;
     const Call call{.checked = checked,
                     .reply_budget = kMostReplyBytesInScript,
                     .work = work,
@@ -135,7 +134,6 @@ class ScriptCommands {
                     .setting = setting_,
                     .ordinal = ++ordinal_,
                     .collection_budget = left,
-                    .spare_work = left - std::min(left, half),
                     .is_in_script = true};
     Value reply;
     execute(call, reply);
@@ -239,6 +237,7 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   const std::size_t keys = call.checked.count_keys();
   const Keyspace::Trees before = map.save();
   const std::uint64_t changes = map.changes();
+  const std::uint64_t erasing_work = call.setting.trace->erasing_work;
   Publisher* const publisher = call.setting.publisher;
   const std::size_t messages = publisher == nullptr ? 0 : publisher->size();
   // As in a transaction, only the size at the end has to fit into maxmemory.
@@ -265,6 +264,7 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   if (outcome.end == ScriptEnd::kOverLimit || reply.ByteSizeLong() > call.reply_budget) {
     probe<"script undone by a limit">();
     if (publisher != nullptr) publisher->roll_back(messages);
+    call.work += std::exchange(call.setting.trace->erasing_work, erasing_work) - erasing_work;
     return map.roll_back(before, changes);
   }
   commands.add_writes_to_trace();

@@ -234,8 +234,7 @@ void run_zcount(CollectionCall& call, Value& reply) {
 template <RangeBy kBy>
 void run_zremrange(CollectionCall& call, Value& reply) {
   const auto [set, ranks] = open_range(call, 1, kBy);
-  call.rules().has(Feature::kLargeRangeRemovals) ? set.drop(ranks, call.spare_work())
-                                                 : set.erase(ranks);
+  call.remove_range(set, ranks);
   if (ranks.count > 0) call.trimmed();
   set_count(reply, ranks.count);
 }

@@ -22,6 +22,7 @@ constexpr std::uint64_t kWorkPerSweptByte = 8;
 // With more stale names for each member, it is cheaper to write the members' names again.
 constexpr std::uint64_t kMostStalePerMember = 4;
 constexpr std::uint64_t kMostRebuiltBytes = 16 << 10;
+constexpr std::uint64_t kMostRebuiltBySweep = 128;  // So many members are quickly measured.
 
 // These numbers have the order of their scores. Both zeros have the same one.
 std::uint64_t ordered_bits(double score) {
@@ -125,8 +126,6 @@ bool Collection::erase(BytesView name) {
   }
   tree_.erase({rank, 1});
   if (has_stale_names() && size() == 0) clear();
-  // An attempt costs work, so a shrinking set makes one whenever it has halved.
-  if (is_mostly_stale() && std::has_single_bit(size())) rebuild_few_names();
   return true;
 }
 
@@ -176,13 +175,17 @@ std::uint64_t Collection::count_up_to(double score) const {
 
 // --- stale names
 
-void Collection::drop(Ranks ranks, std::uint64_t spare_work) {
-  if (ranks.count == size()) return clear();
-  if (ranks.count <= spare_work / kWorkPerErasedMember) {
-    const std::uint64_t end = draft_.work().total() + spare_work;
-    for (; ranks.count > 0 && draft_.work().total() < end; --ranks.count)
-      erase(Ranks{ranks.first, 1});
+Ranks Collection::erase_within(Ranks ranks, std::uint64_t work) {
+  if (ranks.count == size() || ranks.count > work / kWorkPerErasedMember) return ranks;
+  const std::uint64_t end = draft_.work().total() + work;
+  for (; ranks.count > 0 && draft_.work().total() < end; --ranks.count) {
+    erase(Ranks{ranks.first, 1});
   }
+  return ranks;
+}
+
+void Collection::drop(Ranks ranks) {
+  if (ranks.count == size()) return clear();
   if (ranks.count == 0) return;
   probe<"range of a sorted set dropped">();
   tree_.erase({names() + ranks.first, ranks.count});
@@ -195,15 +198,19 @@ bool Collection::is_mostly_stale() const { return stale_.count > kMostStalePerMe
 // If few members are left, all old names become garbage, whose space returns without further
 // writes.
 void Collection::rebuild_few_names() {
-  std::vector<Bytes> keys;
+  const Ranks by_score{names(), size()};
   std::uint64_t bytes = 0;
-  tree_.walk({names(), size()}, [&](const Cell& cell) {
+  tree_.walk(by_score, [&](const Cell& cell) {
     bytes += cell.key.length;
-    if (bytes > kMostRebuiltBytes) return false;
+    return bytes <= kMostRebuiltBytes;
+  });
+  if (bytes > kMostRebuiltBytes) return;
+  std::vector<Bytes> keys;
+  tree_.walk(by_score, [&](const Cell& cell) {
     keys.emplace_back(draft_.whole(cell.key));
     return true;
   });
-  if (keys.size() < size()) return;
+  if (draft_.is_over_budget()) return;
   tree_.erase({0, names()});
   stale_ = {};
   for (const BytesView key : keys)
@@ -216,6 +223,7 @@ bool Collection::is_stale(const Member& by_name) const {
 }
 
 void Collection::sweep(std::uint64_t work) {
+  if (is_mostly_stale() && size() <= kMostRebuiltBySweep) rebuild_few_names();
   if (!has_stale_names()) return;
   const std::uint64_t end = draft_.work().total() + work;
   std::uint64_t rank = rank_of(key_at_cursor(stale_.cursor));

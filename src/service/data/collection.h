@@ -73,8 +73,11 @@ class Collection {
   std::uint64_t count_below(double score, BytesView name = {}) const;
   std::uint64_t count_up_to(double score) const;
 
-  // Unlike erase(), it leaves stale names behind rather than do much more than `spare_work`.
-  void drop(Ranks ranks, std::uint64_t spare_work);
+  // Erases members of the range for about so much work, if that is worthwhile, and returns the
+  // rest.
+  Ranks erase_within(Ranks ranks, std::uint64_t work);
+  // Unlike erase(), it takes logarithmic time, because it leaves stale names behind.
+  void drop(Ranks ranks);
   bool has_stale_names() const { return stale_.count > 0; }
   bool is_stale(const Member& by_name) const;
   // Removes stale names until none is left, or until it has done about so much work.

@@ -22,6 +22,14 @@ void Draft::charge(std::uint64_t work) {
   work_.budgeted += work - allowed;
 }
 
+Draft::Work Draft::run_aside(const std::function<void()>& extra) {
+  const Work done = std::exchange(work_, {});
+  const Work most = std::exchange(most_work_, {UINT64_MAX, UINT64_MAX});
+  extra();
+  most_work_ = most;
+  return std::exchange(work_, done);
+}
+
 Draft::OpenNode& Draft::load(RecordNumber node) {
   if (const auto open = nodes_.find(node); open != nodes_.end()) return open->second;
   charge(kPricePerRead);

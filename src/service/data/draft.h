@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
@@ -34,6 +35,8 @@ class Draft {
   void allow(std::uint64_t work) { allowance_ = work; }
   void charge(std::uint64_t work);
   Work work() const { return work_; }
+  // Runs `extra` without a budget, and returns its work instead of counting it.
+  Work run_aside(const std::function<void()>& extra);
   // Loops end early once this is true, so their results must then be dropped.
   bool is_over_budget() const {
     return work_.budgeted > most_work_.budgeted || work_.allowed > most_work_.allowed;

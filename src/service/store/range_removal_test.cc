@@ -29,10 +29,12 @@ class RangeRemoval : public GuardedStoreTest {
     }
   }
 
-  // The script has no spare work left, so that even a short range leaves stale names.
+  // The script first erases as much as it may, so that even a short range leaves stale names.
   std::string drop(int lowest, int highest) {
     return call(
-        fmt::format("EVAL for_i=1,2.1e6_do_end_return_redis.call('zremrangebyscore','z',{},{}) 0",
+        fmt::format("EVAL for_i=1,800_do_redis.call('zadd','y',i,i..('y'):rep(200))_end_"
+                    "redis.call('zremrangebyrank','y',1,-1)_redis.call('del','y')_"
+                    "return_redis.call('zremrangebyscore','z',{},{}) 0",
                     lowest, highest));
   }
 
@@ -136,6 +138,29 @@ TEST_F(RangeRemoval, ASetThatShrinksLaterReturnsItsSpace) {
   call("ZPOPMIN z");
   EXPECT_EQ(call("EXISTS z"), "0");
   EXPECT_EQ(settled_bytes(), 0U);
+}
+
+TEST_F(RangeRemoval, LeavesATransactionItsBudgetAtEverySize) {
+  for (const int count : {100, 900, 1900, 3000, 7000, 9000}) {
+    add(0, 20'000);
+    Request request =
+        request_of_lines({fmt::format("EVAL redis.call('zremrangebyrank','z',1,{}) 0", count),
+                          fmt::format("ZREMRANGEBYRANK z 1 {}", count), "EVAL return_1 0"});
+    request.set_atomic(true);
+    EXPECT_FALSE(send("gateway", request).discarded()) << count;
+  }
+}
+
+// The graph's history omits such commands.
+TEST_F(RangeRemoval, DoesNotDependOnCommandsThatChangeNothing) {
+  add(0, 10'000);
+  KvStore replaying = store_;
+  const std::string removal = "ZREMRANGEBYRANK z 0 7499";
+  Request request = request_of_lines({"EVAL for_i=1,1.2e6_do_end 0", removal});
+  request.set_atomic(true);
+  send("gateway", request);
+  replaying.apply(request_of_lines({removal}).SerializeAsString());
+  EXPECT_EQ(store_.keys().get("z"), replaying.keys().get("z"));
 }
 
 TEST_F(RangeRemoval, ShortRangesReturnTheirSpaceAtOnce) {

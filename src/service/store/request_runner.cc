@@ -97,7 +97,9 @@ class Runner {
     return true;
   }
 
-  Cost cost() const { return {work_, has_searched_}; }
+  Cost cost() const {
+    return {work_ + (setting_.trace != nullptr ? setting_.trace->erasing_work : 0), has_searched_};
+  }
 
  private:
   // Unless a command is done, it has changed nothing.
@@ -199,7 +201,6 @@ class Runner {
                     .setting = setting_,
                     .ordinal = ordinal_of(command),
                     .collection_budget = collection_budget(),
-                    .spare_work = kMaxCollectionWork / 2 - std::min(work_, kMaxCollectionWork / 2),
                     .memory_reserve = memory_reserve()};
     if (!command.is_valid()) {
       set_error(reply, command.error());

@@ -133,8 +133,8 @@ std::vector<CommandWords> draw_enqueuing(Random& random, std::uint64_t job) {
 }
 
 std::vector<CommandWords> draw_late_cleanup(Random& random) {
-  return {bulk_script("#z0", "ZADD", 0, kMemberNumbers, 1),
-          bulk_script("#z0", "ZREMRANGEBYRANK", 1, random.below(kMemberNumbers), 1)};
+  return {bulk_script("#z0", "ZADD", 0, 2500, 1),
+          bulk_script("#z0", "ZREMRANGEBYRANK", 1, 2000 + random.below(500), 1)};
 }
 
 CommandWords draw_blocking_pop(Random& random) { return draw_one_of(random, kBlockingPops); }

@@ -10,11 +10,10 @@
 namespace steward::sim {
 
 // It gives one command with many members, so that small requests make deep trees. Its arguments are
-// the command's name, and the start, end and step of the members' numbers. It removes a range
-// from start to end only after it has spent half of its budget, so that the range leaves stale
-// names.
+// the command's name, and the start, end and step of the members' numbers. For a range, the start
+// and the end are ranks.
 inline constexpr const char* kBulkScript =
-    "local c=ARGV[1] if c=='ZREMRANGEBYRANK' then for i=1,2.1e6 do end "
+    "local c=ARGV[1] if c=='ZREMRANGEBYRANK' then "
     "return redis.pcall(c,KEYS[1],ARGV[2],ARGV[3]) end "
     "local w={c,KEYS[1]} for i=ARGV[2]+0,ARGV[3]+0,ARGV[4]+0 do "
     "if c=='ZADD' then w[#w+1]=i%7 end w[#w+1]=i..('x'):rep(i%16==0 and 400 or i%4*36) "
@@ -23,7 +22,7 @@ CommandWords command_of_bulk_script(const CommandWords& eval);
 
 CommandWords draw_collection_read(Random& random);
 CommandWords draw_collection_write(Random& random);
-// These fill a sorted set, and remove a range of it.
+// These fill a sorted set, and remove a range that is long enough to leave stale names.
 std::vector<CommandWords> draw_late_cleanup(Random& random);
 
 // These put a job into one of the queues, and try to take one.

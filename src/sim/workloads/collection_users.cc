@@ -15,6 +15,7 @@ CollectionUsers::CollectionUsers(const Environment& environment, Random random, 
     : env_(environment),
       random_(random),
       owes_first_burst_(has_bursts),
+      owes_late_cleanup_(has_bursts),
       check_([this](std::string what) { env_.checker.violation(std::move(what)); }) {
   env_.checker.compare_with(check_);
 }
@@ -60,6 +61,10 @@ void CollectionUsers::act(Writer& writer) {
     owes_last_burst_ = true;
     return burst(writer);
   }
+  if (random_.below(8) == 0 && std::exchange(owes_late_cleanup_, false)) {
+    return writer.site.send(draw_late_cleanup(random_), CollectionSite::Form::kTransaction,
+                            [this, &writer](const auto& /*reply*/) { pause(writer); });
+  }
   if (random_.below(12) == 0) return set_or_ask_work_factor(writer);
   random_.below(8) == 0 ? query(writer) : update(writer);
 }
@@ -78,7 +83,6 @@ void CollectionUsers::update(Writer& writer) {
   const bool writes = random_.below(3) != 0;
   std::vector<CommandWords> commands;
   if (writes && random_.below(5) == 0) commands = draw_enqueuing(random_, ++jobs_);
-  if (writes && commands.empty() && random_.below(8) == 0) commands = draw_late_cleanup(random_);
   for (std::uint64_t left = 1 + random_.below(5); left > 0; --left) {
     commands.push_back(writes && random_.below(5) != 0 ? draw_collection_write(random_)
                                                        : draw_collection_read(random_));

@@ -14,7 +14,7 @@ namespace steward::sim {
 class CollectionUsers {
  public:
   // With `has_bursts`, they leave much garbage once under load, and again with their last update,
-  // which deletes all collections.
+  // which deletes all collections. They then also remove one long range of a sorted set.
   CollectionUsers(const Environment& environment, Random random, bool has_bursts);
 
   // They ask for as long as the other users of its site do.
@@ -43,6 +43,7 @@ class CollectionUsers {
   const Environment& env_;
   Random random_;
   bool owes_first_burst_;
+  bool owes_late_cleanup_;
   bool owes_last_burst_ = false;
   CollectionCheck check_;
   std::uint64_t jobs_ = 0;
