@@ -60,6 +60,16 @@ class WriteOrder : public TwinTest {
     });
     RawClient(second_->port()).say("PING");
   }
+  // It tries again if the machine has stalled for so long that the transaction no longer counts.
+  void hold_record_of_job(Duration deadline) {
+    for (;;) {
+      const auto start = std::chrono::steady_clock::now();
+      open_gateway(deadline);
+      writer_->say("RPUSH q x\nBLPOP q 0");
+      send_both("SUBSCRIBE c", "MULTI\nSET taken x\nEXEC");
+      if (std::chrono::steady_clock::now() - start < gateway::OutstandingPops::kTimeToRecord) break;
+    }
+  }
   void execute_registration() {
     on_gateway_thread([this] {
       for (auto& [payload, done] : std::exchange(late_.held, {}))
@@ -152,15 +162,20 @@ TEST_F(WriteOrder, AStoppingGatewayRefusesAHeldWrite) {
   EXPECT_EQ(client().say("EXISTS n"), ":0\r\n");
 }
 
-// It tries again if the machine has stalled for so long that the transaction no longer counts.
+TEST_F(WriteOrder, AStoppingGatewaySendsATransactionThatMayRecordAJob) {
+  hold_record_of_job(connect::kRequestDeadline);
+  on_gateway_thread([this] { second_->stop(60s, [] {}); });
+  EXPECT_TRUE(has(writer_->receive_all(), "*1\r\n+OK\r\n"));
+}
+
+TEST_F(WriteOrder, ATransactionThatMayRecordAJobIsSentAtItsDeadline) {
+  hold_record_of_job(1s);
+  writer_->say("");
+  EXPECT_EQ(client().say("EXISTS taken"), ":1\r\n");
+}
+
 TEST_F(WriteOrder, ATransactionThatMayRecordAJobOutlastsTheChange) {
-  for (;;) {
-    const auto start = std::chrono::steady_clock::now();
-    open_gateway(connect::kRequestDeadline);
-    writer_->say("RPUSH q x\nBLPOP q 0");
-    send_both("SUBSCRIBE c", "MULTI\nSET taken x\nEXEC");
-    if (std::chrono::steady_clock::now() - start < gateway::OutstandingPops::kTimeToRecord) break;
-  }
+  hold_record_of_job(connect::kRequestDeadline);
   EXPECT_EQ(client().say("EXISTS taken"), ":0\r\n");
   fail_registration();
   EXPECT_TRUE(has(writer_->say(""), "*1\r\n+OK\r\n"));

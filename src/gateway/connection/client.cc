@@ -249,8 +249,8 @@ void Client::tick(Duration now) {
   if (pops_since_ && is_paused_ && now - *pops_since_ >= common_.shared.request_deadline) {
     return answered(cluster_is_silent());
   }
-  if (hold_ && !request_->may_record_job && now - waits_since_ >= common_.shared.request_deadline) {
-    return refuse_write();
+  if (hold_ && now - waits_since_ >= common_.shared.request_deadline) {
+    return request_->may_record_job ? release_write() : refuse_write();
   }
   if (wait_ == Wait::kWake) return resume();
   if (connection_->session().is_blocked && !watches_input_) wake();
@@ -377,6 +377,8 @@ void Client::hold_write() {
 
 void Client::release_write() {
   hold_.reset();
+  deadline_.reset();
+  request_->held_for = common_.now() - waits_since_;
   has_left_pop() ? end() : schedule_request();
 }
 
@@ -456,6 +458,8 @@ void Client::stop() {
   connection_->pop().refuse_to_wait(error_text(stops(), false));
   if (connection_->pop().is_asleep()) wake();
   if (!request_) return;
+  // The worker may have the only copy of its job, and all subscriptions end now anyway.
+  if (hold_ && request_->may_record_job) return release_write();
   common_.scheduler.forget(number_);
   answered(stops());
 }

@@ -134,8 +134,8 @@ void Common::send(std::uint64_t number, Connection::Request request) {
       });
   // Celery records each job in a transaction, and exits with the only copy if that times out.
   const bool is_awaited = request.pop || request.may_record_job;
-  auto done =
-      is_awaited ? pops->add(request.pop, now(), on_answer) : connect::Backend::Callback(on_answer);
+  auto done = is_awaited ? pops->add(request.pop, now() - request.held_for, on_answer)
+                         : connect::Backend::Callback(on_answer);
   const Scheduler::Weight weight = scheduler.weight(number);
   const Packer::Kind kind{.update = request.update,
                           .heavy = weight == Scheduler::Weight::kHeavy,
@@ -176,6 +176,7 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
 void Common::stop(Duration patience, Host::Task done) {
   stopping = true;
   for (const auto& [number, client] : std::map(clients)) client->stop();
+  settle();
   finish(now() + patience, std::move(done));
 }
 

@@ -30,6 +30,7 @@ class Connection {
     bool is_linearizable = false;  // It is set only for a query.
     bool writes = false;           // An update may also be an ordered read.
     bool may_record_job = false;   // The Client sets it for a transaction soon after a pop.
+    Duration held_for{};           // behind changes of subscriptions
   };
   // What one call of advance() may do.
   struct Turn {

@@ -9,7 +9,10 @@ namespace steward::gateway {
 
 connect::Backend::Callback OutstandingPops::add(std::optional<OrderedPop> pop, Duration now,
                                                 Callback done) {
-  const auto place = pops_.insert(pops_.end(), Entry{std::move(pop), now, std::move(done)});
+  // A request that was held back counts from the beginning of that wait.
+  auto next = pops_.end();
+  while (next != pops_.begin() && std::prev(next)->sent_at > now) --next;
+  const auto place = pops_.insert(next, Entry{std::move(pop), now, std::move(done)});
   return while_alive(this, std::bind_front(&OutstandingPops::on_answer, this, place));
 }
 
