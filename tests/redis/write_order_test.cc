@@ -18,8 +18,15 @@ struct LateRegistrations final : connect::Backend {
     if (request.ParseFromString(payload) && request.has_messages() && holds) {
       held.emplace_back(std::move(payload), std::move(done));
     } else {
+      if (std::exchange(spends_budget, false)) postpone_held();
       inner.submit(std::move(payload), packed, std::move(done));
     }
+  }
+  void postpone_held() {
+    kv::Response response;
+    response.set_stop(kv::STOP_BUDGET_SPENT);
+    for (auto& [payload, done] : std::exchange(held, {}))
+      done(connect::Answer{0, response.SerializeAsString()});
   }
   void query(Bytes payload, bool packed, Sequence least, Callback done) override {
     inner.query(std::move(payload), packed, least, std::move(done));
@@ -33,6 +40,7 @@ struct LateRegistrations final : connect::Backend {
 
   connect::Backend& inner;
   std::atomic<bool> holds = true;
+  bool spends_budget = false;  // The next write makes the held registration wait for a new batch.
   std::deque<std::pair<Bytes, Callback>> held;
 };
 
@@ -137,6 +145,16 @@ TEST_F(WriteOrder, ReadsDoNotWaitEvenIfTheyAreOrdered) {
 TEST_F(WriteOrder, TheSubscriptionOfABlockingPopHoldsNoWrite) {
   send_both("BLPOP q 0", "");
   EXPECT_EQ(writer_->say("SET k 1"), "+OK\r\n");
+}
+
+TEST_F(WriteOrder, EarlierWritesLeaveTheBudgetToAPostponedRegistration) {
+  send_both("SUBSCRIBE first", "SET k 1\nMULTI\nSET k 2\nEXEC");
+  send_both("SUBSCRIBE second", "");
+  on_gateway_thread([this] { late_.spends_budget = true; });
+  execute_registration();
+  while (client().say("EXISTS k") == ":0\r\n") continue;
+  EXPECT_EQ(client().say("GET k"), "$1\r\n1\r\n");
+  EXPECT_TRUE(has(reply_after_all_registrations(), "*1\r\n+OK\r\n"));
 }
 
 TEST_F(WriteOrder, AHeldWriteFailsWithTheChange) {

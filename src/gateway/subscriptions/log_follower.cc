@@ -74,7 +74,10 @@ void LogFollower::schedule_turn() {
 }
 
 void LogFollower::send_after_pause(kv::Follower::Request request) {
-  if (request.kind == kv::Follower::Request::Kind::kUpdate) last_sent_ = follower_.last_begun();
+  if (request.kind == kv::Follower::Request::Kind::kUpdate &&
+      std::exchange(last_sent_, follower_.last_begun()) == follower_.last_begun()) {
+    barrier_.on_repeated();
+  }
   if (request.pause == 0ms) return send(std::move(request));
   const auto place = pauses_.emplace(pauses_.end());
   *place = host_.after(request.pause, [this, place, request] {

@@ -25,7 +25,8 @@ void WriteBarrier::on_confirmed() {
 }
 
 void WriteBarrier::pass(Mark mark, bool has_failed) {
-  if (!blocks(mark)) return;
+  if (mark <= passed_) return;
+  blocks_all_ = false;
   passed_ = mark;
   for (auto& write : std::exchange(held_, {})) {
     if (blocks(write.first)) {

@@ -1,6 +1,6 @@
 // Holds the writes of a gateway back until the cluster has ordered the changes of subscriptions
-// that came before them (docs/protocols/messages.md#writes-after-a-subscription). Later changes do
-// not hold a write. It does no I/O and reads no clock. Not thread-safe.
+// that came before them (docs/protocols/messages.md#writes-after-a-subscription). Later changes
+// hold a write only after on_repeated(). It does no I/O and reads no clock. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -27,13 +27,16 @@ class WriteBarrier {
 
   void note_change() { ++noted_; }
   Mark mark() const { return noted_; }
-  bool blocks(Mark mark) const { return mark > passed_; }
+  bool blocks(Mark mark) const { return mark > passed_ || blocks_all_; }
   // The barrier blocks this mark. Writes that are released together keep the order of these calls.
   [[nodiscard]] Hold hold(Mark mark, Release release);
 
   // These follow the registrations, of which one is under way at a time.
   void on_begun(bool carries_all_changes);
   void on_confirmed();
+  // Servers postpone a registration if other updates have spent the key's budget of work. Earlier
+  // pipelines could do so in every batch, so their writes now wait too, until some changes pass.
+  void on_repeated() { blocks_all_ = noted_ > passed_; }
   // A failure ends all pending changes, including those that were not sent yet.
   void on_failed() { pass(noted_, true); }
   // No registration is under way, and none is needed.
@@ -46,6 +49,7 @@ class WriteBarrier {
   Mark passed_ = 0;
   std::deque<Mark> begun_;  // the marks at which the last registrations began
   bool carries_all_changes_ = false;
+  bool blocks_all_ = false;
   std::vector<std::pair<Mark, std::weak_ptr<Release>>> held_;
 };
 
