@@ -44,7 +44,7 @@ TEST(CollectionUsers, ReachTheRarePathsAcrossARestartOfAllServers) {
   for (const char* name :
        {"node of a collection split", "nodes of a collection merged",
         "long text stored outside its node", "garbage outlasts a batch", "writer of a member noted",
-        "collection expires", "waiting consumer is woken", "stale name of a sorted set swept"}) {
+        "collection expires", "waiting consumer is woken", "range of a sorted set dropped"}) {
     EXPECT_GT(probes.at(name), 0U) << name;
   }
 }
