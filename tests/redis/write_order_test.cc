@@ -15,7 +15,7 @@ struct LateRegistrations final : connect::Backend {
 
   void submit(Bytes payload, bool packed, Callback done) override {
     kv::Request request;
-    if (request.ParseFromString(payload) && request.has_messages() && holds) {
+    if (request.ParseFromString(payload) && (request.has_messages() ? holds : holds_writes)) {
       held.emplace_back(std::move(payload), std::move(done));
     } else {
       if (std::exchange(spends_budget, false)) postpone_held();
@@ -40,6 +40,7 @@ struct LateRegistrations final : connect::Backend {
 
   connect::Backend& inner;
   std::atomic<bool> holds = true;
+  std::atomic<bool> holds_writes = false;
   bool spends_budget = false;  // The next write makes the held registration wait for a new batch.
   std::deque<std::pair<Bytes, Callback>> held;
 };
@@ -184,6 +185,24 @@ TEST_F(WriteOrder, AStoppingGatewaySendsATransactionThatMayRecordAJob) {
   hold_record_of_job(connect::kRequestDeadline);
   on_gateway_thread([this] { second_->stop(60s, [] {}); });
   EXPECT_TRUE(has(writer_->receive_all(), "*1\r\n+OK\r\n"));
+}
+
+// Together they exceed what the gateway may have under way.
+TEST_F(WriteOrder, AStoppingGatewayAlsoSendsSuchTransactionsFromItsQueue) {
+  std::deque<RawClient> workers;
+  Bytes record = "MULTI\n";
+  for (int i = 0; i < 10; ++i) record += "SET taken " + Bytes(50'000, 'x') + "\n";
+  for (int i = 0; i < 20; ++i) workers.emplace_back(second_->port()).send(record);
+  for (RawClient& worker : workers) worker.receive(5 + 10 * 9, "+QUEUED\r\n");
+  writer_->say("RPUSH q x\nBLPOP q 0");
+  late_.holds_writes = true;
+  for (RawClient& worker : workers) worker.send("EXEC\n");
+  // Each round trip gives at least one worker its turn.
+  for (std::size_t i = 0; i < 5 * workers.size(); ++i) writer_->say("PING");
+  on_gateway_thread([this] { second_->stop(60s, [] {}); });
+  late_.holds_writes = false;
+  execute_registration();
+  for (RawClient& worker : workers) EXPECT_TRUE(has(worker.receive_all(), "*10\r\n+OK\r\n"));
 }
 
 TEST_F(WriteOrder, ATransactionThatMayRecordAJobIsSentAtItsDeadline) {

@@ -459,7 +459,10 @@ void Client::stop() {
   if (connection_->pop().is_asleep()) wake();
   if (!request_) return;
   // The worker may have the only copy of its job, and all subscriptions end now anyway.
-  if (hold_ && request_->may_record_job) return release_write();
+  if (request_->may_record_job) {
+    if (hold_) release_write();
+    return;
+  }
   common_.scheduler.forget(number_);
   answered(stops());
 }
@@ -470,6 +473,10 @@ bool Client::all_answered() {
 
 void Client::give_up() {
   if (wait_ != Wait::kAnswer) return;
+  if (request_) {
+    common_.scheduler.forget(number_);
+    return answered(stops());
+  }
   answered(Error{
       ErrorCode::kUnknown,
       "the gateway stopped before the cluster answered: it may have been executed, or may be yet"});
