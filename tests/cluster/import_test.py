@@ -185,6 +185,9 @@ class Imports(ImportCase):
         source.command("SET", "a", 1, "PXAT", DEADLINE)
         self.steward("import", source.address)
         self.assertAlmostEqual(self.target.command("PEXPIRETIME", "a"), DEADLINE, delta=1000)
+        said = self.import_with_late(source, lambda: self.run_all(source, ("DEL", "a"), ("SAVE",)),
+                                     code=CHANGED)
+        self.assertIn("no longer lists the same keys", said)
 
     def test_an_interrupted_import_is_repeated(self):
         source = self.start_redis()

@@ -11,8 +11,6 @@
 namespace steward::cli::importing {
 namespace {
 
-// Two deadlines that were computed from a time to live may differ by so much.
-constexpr UnixMs kInexactDeadlineMs = 1000;
 constexpr int kMostComparisons = 3;
 
 kv::Command lookup_of(const Piece& piece) {

@@ -14,6 +14,12 @@ constexpr std::uint64_t kBytesPerEntry = 2;
 constexpr std::uint64_t kBytesPerNamedEntry = kBytesPerEntry + 6;
 constexpr std::uint64_t kBytesPerScoredMember = kBytesPerNamedEntry + kBytesPerEntry + 17;
 
+std::uint64_t count_after(const std::map<UnixMs, std::uint64_t>& counts, UnixMs time) {
+  std::uint64_t sum = 0;
+  for (auto one = counts.upper_bound(time); one != counts.end(); ++one) sum += one->second;
+  return sum;
+}
+
 }  // namespace
 
 void Tally::add(const Piece& piece) {
@@ -21,13 +27,20 @@ void Tally::add(const Piece& piece) {
   if (!piece.is_last) return;
   ++keys_;
   const Key& key = piece.key;
-  if (!key.is_deadline_exact || key.has_expired(start_)) return;
+  if (key.has_expired(start_)) return;
   const UnixMs life = (key.deadline == 0 ? UINT64_MAX : key.deadline) - start_;
   const auto dropped = std::bit_width(life >> kKeptBitsOfDeadline);
-  sums_[start_ + (life >> dropped << dropped)] += kv::hash_of({}, key.name);
+  const UnixMs rounded = start_ + (life >> dropped << dropped);
+  if (key.is_deadline_exact) {
+    sums_[rounded] += kv::hash_of({}, key.name);
+  } else {
+    ++inexact_[rounded];
+  }
 }
 
 bool Tally::has_same_keys(const Tally& other, UnixMs now) const {
+  if (count_after(inexact_, 0) < count_after(other.inexact_, now + kInexactDeadlineMs))
+    return false;
   return std::equal(sums_.upper_bound(now), sums_.end(), other.sums_.upper_bound(now),
                     other.sums_.end());
 }
