@@ -190,6 +190,11 @@ class Loading(FileCase):
         self.assertEqual(self.rules(), before)
         self.assertIn("-delifeq", self.load("user ann +@write"))
 
+    def test_a_mistyped_word_that_earlier_releases_accepted_causes_a_warning(self):
+        self.assertIn("has no effect", self.steward("acl set", "--user ann -- +@all -memory|usag"))
+        self.steward("acl save", "saved.acl")
+        self.assertIn("has no effect", self.steward("acl load", "saved.acl"))
+
     def test_a_load_that_exceeds_one_update_is_refused(self):
         old, new = ("".join(f"user {start}{number:063} on\n" for number in range(10500)) for start in "ab")
         self.load(old)

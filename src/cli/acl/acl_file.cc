@@ -92,7 +92,10 @@ Status apply_file_word(FileRule& line, BytesView word, bool is_saved) {
         "Steward does not support selectors: remove this one, or give its rights to another user");
   }
   const bool is_exempt = is_saved && is_legacy_command_word(word);
-  if (Status known = check_command_word(word); !known && !is_exempt) return known;
+  if (Status known = check_command_word(word); !known) {
+    if (!is_exempt) return known;
+    process::remark("warning: a word of the file has no effect: {}\n", known.error().message);
+  }
   const std::string lower = kv::lower_case(word);
   if (lower == "alldbs") return {};  // Valkey writes this for a user who may use every database.
   if (kv::has_word("nopass resetpass reset", lower)) line.passwords = {};

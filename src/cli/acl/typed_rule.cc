@@ -8,6 +8,7 @@
 #include "cli/acl/redis_commands.h"
 #include "crypto/key_file_io.h"
 #include "crypto/password_hash.h"
+#include "process/output.h"
 #include "service/access/access_rule.h"
 
 namespace steward::cli {
@@ -47,8 +48,10 @@ Result<std::string> word_for_servers(const std::string& word, const kv::AccessRu
   if (word.starts_with('#') && word.size() > 1 && from_hex(word.substr(1))) {
     return bad_input("give the password itself, or import Redis' hash with `steward acl load`");
   }
-  if (is_legacy_command_word(word)) return word;
-  if (Status known = check_command_word(word); !known) return known.error();
+  if (Status known = check_command_word(word); !known) {
+    if (!is_legacy_command_word(word)) return known.error();
+    process::remark("warning: a word of the rule has no effect: {}\n", known.error().message);
+  }
   return word;
 }
 
