@@ -1,4 +1,4 @@
-// A client's side of the protocol (SPEC 1.12), for one client key: what
+// A client's side of the protocol (docs/protocols/clients.md), for one client key: what
 // to send to whom and when, and which answers to believe. Does no I/O and reads no clock; the host
 // (gateway, simulator) carries its messages, runs its timers and makes its signatures.
 //

@@ -1,10 +1,10 @@
 // Events that wait to be ordered by the site: one queue per incoming link, one per client, one for
-// timers, served round robin so that none can starve another (PROTOCOLS 2.4, SPEC 2.4): one entry
-// of each in turn, whatever its size, and links and clients begin a batch alternately. Every server
-// keeps the queues; the local leader draws batches from them. Bounded per queue and in total, the
-// total being large enough for all links: a site that lies and fills its queue takes no room from
-// others, and a client gets no more than it leaves free to the next one. What does not fit is
-// dropped and comes again by retransmission.
+// timers, served round robin so that none can starve another: one entry of each in turn, whatever
+// its size, and links and clients begin a batch alternately. Every server keeps the queues; the
+// local leader draws batches from them. Bounded per queue and in total, the total being large
+// enough for all links: a site that lies and fills its queue takes no room from others, and a
+// client gets no more than it leaves free to the next one. What does not fit is dropped and comes
+// again by retransmission.
 //
 // Not thread-safe. No order depends on hashing or addresses.
 #pragma once

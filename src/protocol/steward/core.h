@@ -1,4 +1,4 @@
-// Steward, the integrated hierarchical protocol (SPEC 1; journal paper): one server's part in it.
+// Steward, the integrated hierarchical protocol (journal paper): one server's part in it.
 // Each site acts as one through threshold signatures; a Paxos-like protocol runs among the sites.
 // The protocols by name, each in a file of its own:
 //   assign_sequence.h           ASSIGN-SEQUENCE, in the leader site

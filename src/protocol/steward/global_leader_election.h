@@ -1,4 +1,4 @@
-// GLOBAL-LEADER-ELECTION (journal paper, section 5.3; SPEC 1.9): the sites replace the leader site.
+// GLOBAL-LEADER-ELECTION (journal paper, section 5.3): the sites replace the leader site.
 //
 // State: the global view (context.h, durable); the newest GlobalViewChange of each site; whether
 // the own patience with the leader site is at an end.

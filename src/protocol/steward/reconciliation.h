@@ -1,4 +1,4 @@
-// Reconciliation (journal paper, section 5.2; SPEC 1.11): whoever lacks something gets it, from its
+// Reconciliation (journal paper, section 5.2): whoever lacks something gets it, from its
 // own site and from others.
 //
 // State: the newest SiteCheckpoint; what this server asked for last.
