@@ -357,7 +357,8 @@ void Client::schedule_request() {
   if (pops_since_ && !common_.pops->admits_more()) pause = std::max(pause, kAdmissionInterval);
   is_paused_ = pause > 0ms;
   if (is_paused_) return after(pause, &Client::end_pause);
-  common_.scheduler.add(number_, request_->update, request_->load, common_.now());
+  common_.scheduler.add(number_, request_->update, request_->load, common_.now(),
+                        request_->may_record_job);
 }
 
 // The request may have been refused meanwhile, because it was overdue or the gateway stops.

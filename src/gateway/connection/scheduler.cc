@@ -33,10 +33,11 @@ bool Scheduler::is_heavy(const User& user) const {
   return user.load.commands > kLightCommands || expected_bytes(user, newcomers_.seen) > kLightBytes;
 }
 
-void Scheduler::add(Id id, bool update, const kv::Load& load, Duration now) {
+void Scheduler::add(Id id, bool update, const kv::Load& load, Duration now, bool outlasts_outage) {
   if (now - newcomers_.noted > kNewcomersAlikeFor) newcomers_ = {};
   User& user = users_[id];
   user.load = load;
+  user.outlasts_outage = outlasts_outage;
   enqueue(id, user, update);
 }
 
@@ -147,11 +148,14 @@ std::vector<Scheduler::Id> Scheduler::failed(Id id, Duration now) {
   if (now - std::max(flight.left, progress_[update ? 1 : 0]) < kDownAfter) return in_vain;
   for (Room& room : rooms_) {
     if (room.update != update) continue;
-    for (const auto& [due, waiter] : room.queue) {
-      users_.at(waiter).waits_in = nullptr;
-      in_vain.push_back(waiter);
+    for (auto next = room.queue.begin(); next != room.queue.end();) {
+      const auto place = next++;
+      User& user = users_.at(place->second);
+      if (user.outlasts_outage) continue;
+      user.waits_in = nullptr;
+      in_vain.push_back(place->second);
+      room.queue.erase(place);
     }
-    room.queue.clear();
   }
   return in_vain;
 }

@@ -32,7 +32,8 @@ class Scheduler {
   // Servers hold so many times kMaxBytes (wire/windows.h).
   void set_window_scale(std::size_t scale) { max_bytes_ = scale * kMaxBytes; }
 
-  void add(Id id, bool update, const kv::Load& load, Duration now);
+  // A request that `outlasts_outage` stays in the queue when failed() gives up on the others.
+  void add(Id id, bool update, const kv::Load& load, Duration now, bool outlasts_outage = false);
   // Whose request leaves now. After any other call it is asked until there is none, with one time.
   std::optional<Id> next(Duration now);
   // When next() is to be asked although nothing has happened.
@@ -71,6 +72,7 @@ class Scheduler {
     std::size_t used = 0;                    // the cost of its last requests
     Duration heavy_at = kLongAgo;            // when its last heavy request was answered
     kv::Load load;
+    bool outlasts_outage = false;
     Room* waits_in = nullptr;
     Queue::iterator place;
   };

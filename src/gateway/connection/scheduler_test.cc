@@ -61,6 +61,14 @@ TEST(Scheduler, WhoWaitsFailsOnlyWhenNobodyIsAnswered) {
   EXPECT_EQ(scheduler.waiting(), 2U) << "reads go on";
 }
 
+TEST(Scheduler, TheRecordOfAJobLeavesAfterTheOtherWaitersHaveFailed) {
+  Scheduler scheduler;
+  for (Scheduler::Id id = 0; id < 10; ++id) scheduler.add(id, true, kMegabyte, 0s, id == 7);
+  let_leave(scheduler, 0s);
+  EXPECT_EQ(scheduler.failed(0, 60s), (std::vector<Scheduler::Id>{3, 4, 5, 6, 8, 9}));
+  EXPECT_EQ(scheduler.next(60s), 7U);
+}
+
 TEST(Scheduler, HeavyOnesPauseAfterTheyHaveSlowedALightOne) {
   Scheduler scheduler;
   for (const Duration now : {0ms, 1ms}) {
