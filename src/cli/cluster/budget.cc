@@ -53,9 +53,9 @@ void add_budget(process::Verb app, int& exit_code) {
       "budget",
       "Show or set how much work one command, script or transaction may cause.\n"
       "Raise the factor if a program keeps failing with `too many members`, `too much\n"
-      "work` or `script exceeds its limit`. It also multiplies a script's memory. All\n"
-      "clients wait while a command runs, so set it back to 1 once the backlog is gone.\n"
-      "Only an operator can set it.");
+      "work`, `too many keys to search` or `script exceeds its limit`. It also\n"
+      "multiplies a script's memory. All clients wait while a command runs, so set it\n"
+      "back to 1 once the backlog is gone. Only an operator can set it.");
   add_site_client_options(verb, flags->client);
   verb.add_option("factor", flags->factor,
                   fmt::format("The multiple of the default budgets, from 1 to {}. Omit it to show\n"

@@ -25,8 +25,8 @@ void name_remedies(Response& response, bool is_transaction) {
   for (Value& reply : *response.mutable_values()) {
     if (!reply.has_error()) continue;
     Bytes& error = *reply.mutable_error();
-    if (error == kTooManyMembers || error.starts_with(script::kExceedsItsLimit) ||
-        (is_transaction && (error == kTooMuchWork || error == kSearchTooLong))) {
+    if (error == kTooManyMembers || error == kSearchTooLong ||
+        error.starts_with(script::kExceedsItsLimit) || (is_transaction && error == kTooMuchWork)) {
       error +=
           "; an operator can raise this limit with `steward budget FACTOR`, up to a factor of " +
           std::to_string(kMaxWorkFactor);

@@ -64,6 +64,15 @@ TEST_F(ExchangeTest, AnErrorOfABudgetSaysHowToRaiseIt) {
   EXPECT_NE(response_.values(0).error().find("`steward budget FACTOR`"), Bytes::npos);
 }
 
+TEST_F(ExchangeTest, ASearchThatIsTooLongForAScriptNamesTheRemedyToo) {
+  for (int i = 0; i < 1000; ++i)
+    run("client", "SET " + Bytes(1000, 'a') + std::to_string(i) + " x");
+  begin(Style::kGateway, {"EVAL return_redis.call('keys',ARGV[1]) 0 *" + Bytes(1000, 'a') + "b"});
+  ASSERT_EQ(step(), Progress::kDone);
+  EXPECT_TRUE(response_.values(0).error().starts_with(kSearchTooLong)) << reply();
+  EXPECT_NE(response_.values(0).error().find("`steward budget FACTOR`"), Bytes::npos);
+}
+
 TEST_F(ExchangeTest, OnlyTheRestIsSentAgainWithMoreRoom) {
   const std::string value(5000, 'x');
   run("client", "SET long " + value);
