@@ -91,6 +91,17 @@ class WriteOrder : public TwinTest {
         done(Error{ErrorCode::kUnknown, "no answer"});
     });
   }
+  // The gateway begins to stop while the first request of this input is under way.
+  Bytes replies_across_a_stop(const Bytes& input) {
+    writer_->say("RPUSH q x\nBLPOP q 0");
+    late_.holds_writes = true;
+    writer_->send(input);
+    for (bool is_sent = false; !is_sent;) on_gateway_thread([&] { is_sent = !late_.held.empty(); });
+    on_gateway_thread([this] { second_->stop(60s, [] {}); });
+    late_.holds_writes = false;
+    execute_registration();
+    return writer_->receive_all();
+  }
   Bytes reply_after_all_registrations() {
     late_.holds = false;
     execute_registration();
@@ -203,6 +214,15 @@ TEST_F(WriteOrder, AStoppingGatewayAlsoSendsSuchTransactionsFromItsQueue) {
   late_.holds_writes = false;
   execute_registration();
   for (RawClient& worker : workers) EXPECT_TRUE(has(worker.receive_all(), "*10\r\n+OK\r\n"));
+}
+
+TEST_F(WriteOrder, AStoppingGatewayAlsoSendsSuchATransactionBehindAnotherWrite) {
+  EXPECT_TRUE(has(replies_across_a_stop("SET k 1\nMULTI\nSET taken x\nEXEC\n"), "*1\r\n+OK\r\n"));
+}
+
+TEST_F(WriteOrder, AStoppingGatewayAlsoRepeatsSuchATransactionWithRoomForItsReply) {
+  client().say("SET long " + Bytes(5000, 'x'));
+  EXPECT_TRUE(has(replies_across_a_stop("MULTI\nSET taken x\nGET long\nEXEC\n"), "*2\r\n+OK\r\n"));
 }
 
 TEST_F(WriteOrder, ATransactionThatMayRecordAJobIsSentAtItsDeadline) {

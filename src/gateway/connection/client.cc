@@ -302,6 +302,7 @@ bool Client::read(Budget& budget) {
     }
     connection_->receive({common_.scratch.data(), size});
     input_mark_ = common_.shared.fan_out->barrier().mark();
+    follows_a_pop_ |= common_.pops->follows_a_pop(common_.now());
     budget.input -= size;
     gathered_ += size;
     note_moved(size);
@@ -321,17 +322,13 @@ void Client::work(Budget& budget) {
   }
   if (has_left_pop()) return end();
   auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
-  if (request && !common_.stopping) {
-    wait_ = Wait::kAnswer;
-    if (request->pop) pops_since_ = common_.now();
-    request->may_record_job =
-        request->update && request->is_transaction && common_.pops->follows_a_pop(common_.now());
-    request_ = std::move(request);
-    const bool would_overtake =
-        request_->writes && common_.shared.fan_out->barrier().blocks(input_mark_);
-    return would_overtake ? hold_write() : schedule_request();
+  if (request) {
+    follows_a_pop_ |= common_.pops->follows_a_pop(common_.now());
+    request->may_record_job = request->update && request->is_transaction && follows_a_pop_;
+    if (!common_.stopping || request->may_record_job) return begin_request(*std::move(request));
+    connection_->complete(stops());
   }
-  if (request) connection_->complete(stops());
+  follows_a_pop_ &= connection_->has_backlog() || connection_->is_held();
   if (!write(budget)) return;
   if (connection_->has_backlog()) return resume();
   if (connection_->pop().is_asleep()) return wait_blocked();
@@ -344,6 +341,16 @@ void Client::work(Budget& budget) {
   } else {
     wait_readable();
   }
+}
+
+// When the gateway stops, all subscriptions end, so a write need not wait for them.
+void Client::begin_request(Connection::Request request) {
+  wait_ = Wait::kAnswer;
+  if (request.pop) pops_since_ = common_.now();
+  const bool would_overtake =
+      request.writes && !common_.stopping && common_.shared.fan_out->barrier().blocks(input_mark_);
+  request_ = std::move(request);
+  would_overtake ? hold_write() : schedule_request();
 }
 
 Connection::Request Client::take_request() {

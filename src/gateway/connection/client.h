@@ -72,6 +72,7 @@ class Client : public std::enable_shared_from_this<Client> {
   void take_turn(Budget budget);
   bool read(Budget& budget);
   void work(Budget& budget);
+  void begin_request(Connection::Request request);
   void schedule_request();
   void end_pause();
   void hold_write();
@@ -105,6 +106,9 @@ class Client : public std::enable_shared_from_this<Client> {
   bool reading_ = false;      // until the socket is empty, so that a pipeline travels as one
   std::size_t gathered_ = 0;  // bytes meanwhile
   bool finished_ = false;     // the client sends no more
+
+  // Some of its unanswered commands came soon after a pop, so its transactions may record a job.
+  bool follows_a_pop_ = false;
 
   WriteBarrier::Mark input_mark_ = 0;  // when its last bytes were read
   WriteBarrier::Hold hold_;            // The request has waited at the barrier since waits_since_.
