@@ -41,9 +41,12 @@ def delay(rule: str) -> str:
 def blocks() -> Iterator[str]:
     text = sources.prose("alerts")
     alerts: dict[str, list[str]] = {}
+    series: list[str] = []
     for entry in re.split(r"(?m)^ +- (?=alert:|record:)", RULES.read_text("utf-8")):
         if entry.startswith("alert:"):
             alerts.setdefault(entry.split()[1], []).append(entry.removeprefix("alert:"))
+        elif entry.startswith("record:"):
+            series.append(entry.removeprefix("record:"))
     sources.require_same("alerts", "alerts", text["meanings"], alerts)
 
     yield text["introduction"]
@@ -57,3 +60,8 @@ def blocks() -> Iterator[str]:
             yield f"**What to do:** {annotation('description', rule)}"
             yield f"The alert fires {delay(rule)}, with the severity `{severity(rule)}`, on this condition:"
             yield fenced(value_of("expr", rule))
+    yield "## Computed series"
+    yield text["series"]
+    for rule in series:
+        yield f"`{rule.split()[0]}`"
+        yield fenced(value_of("expr", rule))

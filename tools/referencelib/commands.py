@@ -32,6 +32,9 @@ def blocks() -> Iterator[str]:
     sources.require_known("commands", "commands", [*versions, *versions.values()], rows)
     sources.require_same("commands", "groups", groups, [*groups, *(row["group"] for row in rows.values())])
 
+    if undescribed := [name for name, row in rows.items() if not row["summary"]]:
+        raise sources.Mismatch(f"give the row of {undescribed[0]} a summary")
+
     def cells(name: str) -> list[str]:
         differences = [] if name in of_redis else ["Redis 7.0 does not have it."]
         differences += [note for key, note in notes.items() if name in key.split()]

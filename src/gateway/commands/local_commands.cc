@@ -77,7 +77,7 @@ void run_client_linearizable(const LocalCall& call) {
   kv::set_ok(call.reply);
 }
 
-// Nothing is ever evicted here, so either answer is the truth.
+// A gateway with full buffers closes any connection that holds too much of them.
 void run_client_no_evict(const LocalCall& call) {
   const std::string mode = lower_case(call.command.args(2));
   if (mode != "on" && mode != "off") return kv::set_error(call.reply, kv::kSyntaxError);
@@ -164,7 +164,7 @@ constexpr LocalCommand kLocalCommands[] = {
     local("client|list", -2, run_client_list, kOnConnections, kAdminFlags, {}, "2.4.0",
           "Describes every connection of this gateway"),
     local("client|no-evict", 3, run_client_no_evict, kOnConnections, kAdminFlags, {}, "7.0.0",
-          "Protects the connection from eviction, which never happens here", "(ON|OFF)"),
+          "Is accepted, but does not protect the connection from eviction", "(ON|OFF)"),
     local("client|setinfo", 4, run_client_setinfo, kOnConnections, kConnectionFlags, {}, "7.2.0",
           "Notes the client library's name or version", "(LIB-NAME|LIB-VER) <value>"),
     local("client|setname", 3, run_client_setname, kOnConnections, kConnectionFlags,
