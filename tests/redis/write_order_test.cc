@@ -92,12 +92,12 @@ class WriteOrder : public TwinTest {
     });
   }
   // The gateway begins to stop while the first request of this input is under way.
-  Bytes replies_across_a_stop(const Bytes& input) {
+  Bytes replies_across_a_stop(const Bytes& input, Duration patience = 60s) {
     writer_->say("RPUSH q x\nBLPOP q 0");
     late_.holds_writes = true;
     writer_->send(input);
     for (bool is_sent = false; !is_sent;) on_gateway_thread([&] { is_sent = !late_.held.empty(); });
-    on_gateway_thread([this] { second_->stop(60s, [] {}); });
+    on_gateway_thread([&] { second_->stop(patience, [] {}); });
     late_.holds_writes = false;
     execute_registration();
     return writer_->receive_all();
@@ -223,6 +223,12 @@ TEST_F(WriteOrder, AStoppingGatewayAlsoSendsSuchATransactionBehindAnotherWrite) 
 TEST_F(WriteOrder, AStoppingGatewayAlsoRepeatsSuchATransactionWithRoomForItsReply) {
   client().say("SET long " + Bytes(5000, 'x'));
   EXPECT_TRUE(has(replies_across_a_stop("MULTI\nSET taken x\nGET long\nEXEC\n"), "*2\r\n+OK\r\n"));
+}
+
+TEST_F(WriteOrder, AStoppingGatewayRefusesSuchATransactionWhenItsTimeIsOver) {
+  EXPECT_TRUE(has(replies_across_a_stop("SET k 1\nMULTI\nSET taken x\nEXEC\n", 0s),
+                  "+QUEUED\r\n-CLUSTERDOWN "));
+  EXPECT_EQ(client().say("EXISTS taken"), ":0\r\n");
 }
 
 TEST_F(WriteOrder, ATransactionThatMayRecordAJobIsSentAtItsDeadline) {

@@ -109,6 +109,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
   // Some of its unanswered commands came soon after a pop, so its transactions may record a job.
   bool follows_a_pop_ = false;
+  bool has_given_up_ = false;  // The time for a stop is over, so not even a record is sent.
 
   WriteBarrier::Mark input_mark_ = 0;  // when its last bytes were read
   WriteBarrier::Hold hold_;            // The request has waited at the barrier since waits_since_.

@@ -59,8 +59,8 @@ class Gateway {
   virtual void measure(metrics::Samples& samples) const = 0;
 
   // Takes no more clients or commands, answers those that it has sent on, refuses those that it has
-  // only read, and calls `done` when every connection is closed: after `patience` at the latest.
-  // Once, on the context's thread.
+  // only read unless they may record a job, and calls `done` when every connection is closed: after
+  // `patience` at the latest. Once, on the context's thread.
   virtual void stop(Duration patience, std::function<void()> done) = 0;
 };
 
