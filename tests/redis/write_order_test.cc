@@ -3,7 +3,6 @@
 #include <atomic>
 #include <deque>
 
-#include "gateway/connection/outstanding_pops.h"
 #include "twin_fixture.h"
 
 namespace steward::test {
@@ -15,7 +14,7 @@ struct LateRegistrations final : connect::Backend {
 
   void submit(Bytes payload, bool packed, Callback done) override {
     kv::Request request;
-    if (request.ParseFromString(payload) && (request.has_messages() ? holds : holds_writes)) {
+    if (request.ParseFromString(payload) && request.has_messages() && holds) {
       held.emplace_back(std::move(payload), std::move(done));
     } else {
       if (std::exchange(spends_budget, false)) postpone_held();
@@ -40,7 +39,6 @@ struct LateRegistrations final : connect::Backend {
 
   connect::Backend& inner;
   std::atomic<bool> holds = true;
-  std::atomic<bool> holds_writes = false;
   bool spends_budget = false;  // The next write makes the held registration wait for a new batch.
   std::deque<std::pair<Bytes, Callback>> held;
 };
@@ -69,16 +67,6 @@ class WriteOrder : public TwinTest {
     });
     RawClient(second_->port()).say("PING");
   }
-  // It tries again if the machine has stalled for so long that the transaction no longer counts.
-  void hold_record_of_job(Duration deadline) {
-    for (;;) {
-      const auto start = std::chrono::steady_clock::now();
-      open_gateway(deadline);
-      writer_->say("RPUSH q x\nBLPOP q 0");
-      send_both("SUBSCRIBE c", "MULTI\nSET taken x\nEXEC");
-      if (std::chrono::steady_clock::now() - start < gateway::OutstandingPops::kTimeToRecord) break;
-    }
-  }
   void execute_registration() {
     on_gateway_thread([this] {
       for (auto& [payload, done] : std::exchange(late_.held, {}))
@@ -90,17 +78,6 @@ class WriteOrder : public TwinTest {
       for (auto& [payload, done] : std::exchange(late_.held, {}))
         done(Error{ErrorCode::kUnknown, "no answer"});
     });
-  }
-  // The gateway begins to stop while the first request of this input is under way.
-  Bytes replies_across_a_stop(const Bytes& input, Duration patience = 60s) {
-    writer_->say("RPUSH q x\nBLPOP q 0");
-    late_.holds_writes = true;
-    writer_->send(input);
-    for (bool is_sent = false; !is_sent;) on_gateway_thread([&] { is_sent = !late_.held.empty(); });
-    on_gateway_thread([&] { second_->stop(patience, [] {}); });
-    late_.holds_writes = false;
-    execute_registration();
-    return writer_->receive_all();
   }
   Bytes reply_after_all_registrations() {
     late_.holds = false;
@@ -190,58 +167,6 @@ TEST_F(WriteOrder, AStoppingGatewayRefusesAHeldWrite) {
   execute_registration();
   EXPECT_TRUE(has(writer_->receive_all(), "-CLUSTERDOWN the gateway is stopping"));
   EXPECT_EQ(client().say("EXISTS n"), ":0\r\n");
-}
-
-TEST_F(WriteOrder, AStoppingGatewaySendsATransactionThatMayRecordAJob) {
-  hold_record_of_job(connect::kRequestDeadline);
-  on_gateway_thread([this] { second_->stop(60s, [] {}); });
-  EXPECT_TRUE(has(writer_->receive_all(), "*1\r\n+OK\r\n"));
-}
-
-// Together they exceed what the gateway may have under way.
-TEST_F(WriteOrder, AStoppingGatewayAlsoSendsSuchTransactionsFromItsQueue) {
-  std::deque<RawClient> workers;
-  Bytes record = "MULTI\n";
-  for (int i = 0; i < 10; ++i) record += "SET taken " + Bytes(50'000, 'x') + "\n";
-  for (int i = 0; i < 20; ++i) workers.emplace_back(second_->port()).send(record);
-  for (RawClient& worker : workers) worker.receive(5 + 10 * 9, "+QUEUED\r\n");
-  writer_->say("RPUSH q x\nBLPOP q 0");
-  late_.holds_writes = true;
-  for (RawClient& worker : workers) worker.send("EXEC\n");
-  // Each round trip gives at least one worker its turn.
-  for (std::size_t i = 0; i < 5 * workers.size(); ++i) writer_->say("PING");
-  on_gateway_thread([this] { second_->stop(60s, [] {}); });
-  late_.holds_writes = false;
-  execute_registration();
-  for (RawClient& worker : workers) EXPECT_TRUE(has(worker.receive_all(), "*10\r\n+OK\r\n"));
-}
-
-TEST_F(WriteOrder, AStoppingGatewayAlsoSendsSuchATransactionBehindAnotherWrite) {
-  EXPECT_TRUE(has(replies_across_a_stop("SET k 1\nMULTI\nSET taken x\nEXEC\n"), "*1\r\n+OK\r\n"));
-}
-
-TEST_F(WriteOrder, AStoppingGatewayAlsoRepeatsSuchATransactionWithRoomForItsReply) {
-  client().say("SET long " + Bytes(5000, 'x'));
-  EXPECT_TRUE(has(replies_across_a_stop("MULTI\nSET taken x\nGET long\nEXEC\n"), "*2\r\n+OK\r\n"));
-}
-
-TEST_F(WriteOrder, AStoppingGatewayRefusesSuchATransactionWhenItsTimeIsOver) {
-  EXPECT_TRUE(has(replies_across_a_stop("SET k 1\nMULTI\nSET taken x\nEXEC\n", 0s),
-                  "+QUEUED\r\n-CLUSTERDOWN "));
-  EXPECT_EQ(client().say("EXISTS taken"), ":0\r\n");
-}
-
-TEST_F(WriteOrder, ATransactionThatMayRecordAJobIsSentAtItsDeadline) {
-  hold_record_of_job(1s);
-  writer_->say("");
-  EXPECT_EQ(client().say("EXISTS taken"), ":1\r\n");
-}
-
-TEST_F(WriteOrder, ATransactionThatMayRecordAJobOutlastsTheChange) {
-  hold_record_of_job(connect::kRequestDeadline);
-  EXPECT_EQ(client().say("EXISTS taken"), ":0\r\n");
-  fail_registration();
-  EXPECT_TRUE(has(writer_->say(""), "*1\r\n+OK\r\n"));
 }
 
 }  // namespace

@@ -325,7 +325,7 @@ void Client::work(Budget& budget) {
   if (request) {
     follows_a_pop_ |= common_.pops->follows_a_pop(common_.now());
     request->may_record_job = request->update && request->is_transaction && follows_a_pop_;
-    const bool is_refused = common_.stopping && (has_given_up_ || !request->may_record_job);
+    const bool is_refused = common_.has_given_up || (common_.stopping && !request->may_record_job);
     if (!is_refused) return begin_request(*std::move(request));
     connection_->complete(stops());
   }
@@ -481,7 +481,6 @@ bool Client::all_answered() {
 }
 
 void Client::give_up() {
-  has_given_up_ = true;
   if (wait_ != Wait::kAnswer) return;
   if (request_) {
     common_.scheduler.forget(number_);

@@ -108,8 +108,8 @@ class Client : public std::enable_shared_from_this<Client> {
   bool finished_ = false;     // the client sends no more
 
   // Some of its unanswered commands came soon after a pop, so its transactions may record a job.
+  // It is cleared with the backlog. Only a subscriber or a blocked client reads on before that.
   bool follows_a_pop_ = false;
-  bool has_given_up_ = false;  // The time for a stop is over, so not even a record is sent.
 
   WriteBarrier::Mark input_mark_ = 0;  // when its last bytes were read
   WriteBarrier::Hold hold_;            // The request has waited at the barrier since waits_since_.

@@ -183,6 +183,7 @@ void Common::stop(Duration patience, Host::Task done) {
 // Looks again and again: no event tells that a client has received what was written.
 void Common::finish(Duration deadline, Host::Task done) {
   const bool late = now() >= deadline;
+  has_given_up = late;
   for (const auto& [number, client] : std::map(clients)) {
     if (late) client->give_up();
     if (late || client->all_answered()) client->end();

@@ -62,6 +62,7 @@ class Common : public std::enable_shared_from_this<Common> {
   Scheduler scheduler;
   std::shared_ptr<OutstandingPops> pops = std::make_shared<OutstandingPops>(backend, seen);
   bool stopping = false;
+  bool has_given_up = false;  // The time for a stop is over, so not even a job's record is sent.
   std::array<char, 16 << 10> scratch{};  // where every read lands first
 
  private:
