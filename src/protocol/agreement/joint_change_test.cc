@@ -180,5 +180,24 @@ TEST(EndingBackOff, ATimeoutStaysLongWhileWorkIsSlowAndShrinksInACalm) {
   }
 }
 
+TEST(EndingBackOff, TheRaiseResetsATimeoutThatAnOlderVersionHasDoubled) {
+  JointPeer peer(Protocol::kPaxos, true);
+  peer.core().set_rules(Rules(8));
+  for (int i = 0; i < 30; ++i) peer.time_out();
+  EXPECT_EQ(timeout_in(peer.commit()), 8 * kFirstTimeout);
+  peer.core().set_rules(Rules::newest());
+  EXPECT_EQ(timeout_in(peer.step(WorkExpected{true})), kFirstTimeout);
+}
+
+TEST(EndingBackOff, ARestoredCoreKeepsItsDoubledTimeout) {
+  JointPeer saved(Protocol::kPaxos, true);
+  for (int i = 0; i < 30; ++i) saved.replace_leader();
+  JointPeer peer(Protocol::kPaxos, true);
+  peer.core().set_rules(Rules::oldest());
+  ASSERT_TRUE(peer.core().restore(saved.core().save()));
+  peer.core().set_rules(Rules::newest());
+  EXPECT_EQ(peer.await_batch(0), 8 * kFirstTimeout);
+}
+
 }  // namespace
 }  // namespace steward::agreement

@@ -106,6 +106,17 @@ void ProgressWatch::reported_in_vain() {
   vain_reports_ = std::min(vain_reports_ + 1, doublings_to_cap());
 }
 
+// Older versions also double the timeout for each repeated suspicion, so its length shows nothing
+// about the network.
+void ProgressWatch::end_back_offs(bool does) {
+  const bool is_raised = does && !ends_back_offs_;
+  ends_back_offs_ = does;
+  if (!is_raised || doublings_ == 0) return;
+  probe<"raise resets a doubled timeout">();
+  doublings_ = 0;
+  armed_ = {};
+}
+
 bool ProgressWatch::expired() {
   if (armed_ == Armed{}) return false;
   armed_ = {};
@@ -155,7 +166,8 @@ void ProgressWatch::encode(Bytes& out) const {
   append_u64(out, armed_.view);
   append_u64(out, armed_.executed);
   // The upper bytes are zero under the cluster versions that know only the lowest.
-  const std::uint32_t flags = (is_tick_armed_ ? 1U : 0U) | (has_moved_ ? 2U : 0U);
+  const std::uint32_t flags =
+      (is_tick_armed_ ? 1U : 0U) | (has_moved_ ? 2U : 0U) | (ends_back_offs_ ? 4U : 0U);
   append_u32(out, flags << 24U | calm_ticks_ << 16U | vain_reports_ << 8U | doublings_);
   append_u64(out, executed_);
   append_u64(out, progress_);
@@ -173,6 +185,7 @@ void ProgressWatch::decode(Reader& in) {
   const std::uint32_t back_off = in.u32();
   is_tick_armed_ = (back_off >> 24U & 1U) != 0;
   has_moved_ = (back_off >> 24U & 2U) != 0;
+  ends_back_offs_ = (back_off >> 24U & 4U) != 0;
   calm_ticks_ = back_off >> 16U & 0xffU;
   vain_reports_ = back_off >> 8U & 0xffU;
   doublings_ = std::min(back_off & 0xffU, kMaxDoublings);

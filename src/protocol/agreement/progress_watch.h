@@ -46,8 +46,9 @@ class ProgressWatch {
   void reported_in_vain();
   void restart_counts() { vain_reports_ = calm_ticks_ = 0; }  // A view was left or installed.
 
-  // This says whether the cluster version has Feature::kEndingBackOffs.
-  void end_back_offs(bool does) { ends_back_offs_ = does; }
+  // This says whether the cluster version has Feature::kEndingBackOffs. The raise to such a version
+  // resets the timeout.
+  void end_back_offs(bool does);
 
   // No proposal counts as late any more, and only an expiry doubles the timeout.
   void leave_speed_to_host();
@@ -90,7 +91,8 @@ class ProgressWatch {
   std::uint32_t on_time_ = 0;  // proposals, one after the other
   bool has_expired_ = false;   // since the last progress or change; it matters only with terms
 
-  // The members after this one keep their first values while it is false.
+  // The members after this one keep their first values while it is false. It is saved, so that a
+  // restored core does not take its next step for the raise.
   bool ends_back_offs_ = false;
   std::uint32_t vain_reports_ = 0;  // These are counted since the last progress or change.
   std::uint32_t calm_ticks_ = 0;
