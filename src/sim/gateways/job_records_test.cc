@@ -195,6 +195,7 @@ TEST_F(JobRecords, ALaterTransactionOfTheSameWorkerHasADeadline) {
 TEST_F(JobRecords, AStoppingGatewaySendsOneThatWaitsForASubscription) {
   const User& worker = hold_record_behind_a_subscription();
   stop();
+  EXPECT_EQ(gateway_->pops->size(), 1U);
   release();
   EXPECT_THAT(worker.replies, EndsWith(kRecorded));
 }
@@ -224,7 +225,15 @@ TEST_F(JobRecords, AStoppingGatewayRepeatsOneWithRoomForItsReply) {
   EXPECT_THAT(worker.replies, HasSubstr("*2\r\n+OK\r\n"));
 }
 
-TEST_F(JobRecords, AStoppingGatewayRefusesOneWhenItsTimeIsOver) {
+TEST_F(JobRecords, AStoppingGatewayRefusesThoseInItsQueueWhenItsTimeIsOver) {
+  take_job_before_an_outage();
+  const User& last = queue_large_transactions("taken");
+  stop(1s);
+  pass(2s);
+  EXPECT_THAT(last.replies, HasSubstr("+QUEUED\r\n-CLUSTERDOWN "));
+}
+
+TEST_F(JobRecords, AStoppingGatewayRefusesOneBehindAnotherWriteWhenItsTimeIsOver) {
   User& worker = take_job_before_an_outage();
   send(worker, Bytes("SET k 1\n") + kRecord);
   stop(0s);
