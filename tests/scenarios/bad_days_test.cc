@@ -16,11 +16,14 @@ namespace {
 
 class BadDay : public WorldCase, public testing::WithParamInterface<WideProtocol> {
  protected:
+  virtual Rules first_version() const { return Rules::newest(); }
+
   void SetUp() override {
     config_ = test_cluster(3, 4, LocalProtocol::kPbft, GetParam());
     config_.epoch_recovery = true;
     config_.topology.wide = {};
     WorldOptions options;
+    options.rules = first_version().number();
     options.workload.users = 1;
     options.workload.other_requests = 100;
     options.testbed = make_testbed("pairs", 3, {25ms, 100'000'000, 0}).value();
@@ -70,6 +73,27 @@ class BadDay : public WorldCase, public testing::WithParamInterface<WideProtocol
       if (link.site() == site) return link.peer();
     }
     return 0;
+  }
+
+  // The links drop so long a queue, and pace does not judge them afterwards. It ends at the worst
+  // moment, just after the leader site has chosen another peer.
+  void keep_away_for_long(SiteId site) {
+    inject_in<Crash>(site);
+    for (int i = 0; i < 320; ++i) {
+      begin_write(0);
+      world_->run_for(5s);
+    }
+    const ServerIndex earlier_peer = chosen_peer_in(site);
+    while (GetParam() != WideProtocol::kSteward && chosen_peer_in(site) == earlier_peer) {
+      world_->run_for(100ms);
+    }
+  }
+
+  Duration time_of_write_after_return_with_dead_peer(SiteId site) {
+    world_->run_for(1s);
+    inject_in<Restart>(site);
+    world_->inject(Crash{{site, chosen_peer_in(site)}});
+    return time_of_write(site);
   }
 
   void block(SiteId from, SiteId to, bool on = true) {
@@ -148,21 +172,20 @@ TEST_P(BadDay, EarlierFailoversDoNotSlowTheNext) {
 }
 
 TEST_P(BadDay, ASiteThatReturnsWithADeadServerSoonWrites) {
-  inject_in<Crash>(2);
-  // The links drop so long a queue, and pace does not judge them afterwards.
-  for (int i = 0; i < 320; ++i) {
-    begin_write(0);
-    world_->run_for(5s);
-  }
-  // The worst moment is just after the other sites have chosen the server that stays dead.
-  const ServerIndex earlier_peer = chosen_peer_in(2);
-  while (GetParam() != WideProtocol::kSteward && chosen_peer_in(2) == earlier_peer) {
-    world_->run_for(100ms);
-  }
-  world_->run_for(1s);
-  inject_in<Restart>(2);
-  world_->inject(Crash{{2, chosen_peer_in(2)}});
-  EXPECT_LT(time_of_write(2), 15s);
+  keep_away_for_long(2);
+  EXPECT_LT(time_of_write_after_return_with_dead_peer(2), 15s);
+}
+
+class BadDayAtVersion8 : public BadDay {
+  Rules first_version() const override { return Rules(8); }
+};
+
+INSTANTIATE_TEST_SUITE_P(Composable, BadDayAtVersion8, testing::Values(WideProtocol::kPaxos));
+
+TEST_P(BadDayAtVersion8, TheRaiseEndsTheLongTimeoutOfALink) {
+  keep_away_for_long(2);
+  world_->clients(0).raise_rules(Rules::newest(), [](const Result<Bytes>&) {});
+  EXPECT_LT(time_of_write_after_return_with_dead_peer(2), 15s);
 }
 
 TEST_P(BadDay, AFollowerThatWasUnpluggedVotesAgain) {

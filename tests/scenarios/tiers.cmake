@@ -172,6 +172,7 @@ set(soak_scenarios
   Architectures/ThinLinks.AMinuteOfOverloadEndsWithItsLoad/*
   Architectures/LateReturn.ASiteIsReadmitted*
   Architectures/BadDay.ASiteThatReturns*
+  Composable/BadDayAtVersion8.*
   Accountability.SitesAgreeOnTheGraph
   Accountability.TheGraphSurvivesRestartTransferAndALiar
   Amnesia.ANewClusterAndOneThatRestartsAsAWholeComeUp

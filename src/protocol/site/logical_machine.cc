@@ -103,6 +103,7 @@ void LogicalMachine::execute(Sequence local, const wire::Batch& batch, LmOutputs
   incarnation_.finish_batch(out);
   wide_.finish_batch(out);
   sign_outputs(local, out);
+  links_.follow_raise(application_.rules(), out);
   links_.monitor_all(out);
   executed_ = local;
 }

@@ -138,6 +138,18 @@ void SiteLinks::on_link_timeout(const wire::LmTimeout& timeout, LmOutputs& out) 
   out.changed_links.insert(site);
 }
 
+// A timer that an older version has armed can be far longer than the new version allows.
+void SiteLinks::follow_raise(Rules rules, LmOutputs& out) {
+  if (rules_.has(Feature::kEndingBackOffs) || !rules.has(Feature::kEndingBackOffs)) return;
+  rules_ = rules;
+  for (const LmTimerArm& armed : timers_.all()) {
+    if (timer_kind(armed.timer) != kLinkTimer || armed.after <= config_.timeouts.link) continue;
+    probe<"raise restarts the doubled timer of a link">();
+    links_.at(static_cast<SiteId>(armed.timer)).stop_monitoring();
+    timers_.disarm(armed.timer, out);
+  }
+}
+
 void SiteLinks::monitor_all(LmOutputs& out) {
   for (auto& [site, link] : links_) monitor(site, link, out);
 }

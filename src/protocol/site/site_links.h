@@ -48,6 +48,8 @@ class SiteLinks {
 
   // The machine calls this before each batch of events.
   void set_rules(Rules rules) { rules_ = rules; }
+  // It calls this just before monitor_all(), with the cluster version that the batch has led to.
+  void follow_raise(Rules rules, LmOutputs& out);
 
   // These two return false, and count the reason, if the leaf is to be ignored.
   bool take_message(SiteId from, const wire::Leaf& leaf, LmOutputs& out);

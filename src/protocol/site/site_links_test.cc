@@ -57,6 +57,23 @@ TEST_F(SiteLinksTest, TheTimeoutGrowsOnlyForMessagesThatMayNeedTheTime) {
   EXPECT_EQ(timers_.all().at(1).after, 32 * config_.timeouts.link);
 }
 
+TEST_F(SiteLinksTest, TheRaiseShortensATimerThatIsRunningOnce) {
+  links_.set_rules(Rules(8));
+  links_.send(1, wire::LEAF_UPDATE, "first");
+  links_.send(1, wire::LEAF_UPDATE, "second");
+  flush();
+  wire::LmTimeout timeout;
+  timeout.set_timer(kLinkTimer | 1);
+  for (int i = 0; i < 100; ++i) links_.on_link_timeout(timeout, out_);
+  links_.acknowledge(1, 1, out_);  // This ends the link's failures, but not its timer.
+  EXPECT_EQ(timers_.all().at(0).after, 32 * config_.timeouts.link);
+  links_.follow_raise(Rules::newest(), out_);
+  flush();
+  EXPECT_EQ(timers_.all().at(0).after, config_.timeouts.link);
+  links_.follow_raise(Rules::newest(), out_);
+  EXPECT_TRUE(timers_.is_armed(kLinkTimer | 1));
+}
+
 TEST_F(SiteLinksTest, ARenumberedLinkIsSilentUntilItsSkipIsAcknowledged) {
   links_.send(1, wire::LEAF_UPDATE, "dropped");
   links_.renumber(1);
