@@ -3,7 +3,7 @@ steward_library(process_without_service
   SOURCES chain_file.cc cluster_keys.cc command_line.cc daemon.cc exit_code.cc installed.cc
     monitoring.cc options.cc output.cc own_client.cc own_server.cc server_setup.cc stop_deadline.cc
     server_names.cc supervised_server.cc supervisor.cc unlock.cc server_number.cc handover.cc
-    server_pools.cc
+    server_pools.cc own_store.cc
   DEPS steward_runtime steward_storage steward_config CLI11::CLI11
     steward_monitor steward_connect
   HEADERS wire JOINED COLD)

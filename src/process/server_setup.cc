@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
-#include <filesystem>
 #include <thread>
 
 #include "common/log.h"
@@ -21,22 +20,17 @@
 #include "process/monitoring.h"
 #include "process/options.h"
 #include "process/own_server.h"
+#include "process/own_store.h"
 #include "process/server_names.h"
 #include "process/server_number.h"
 #include "process/server_pools.h"
 #include "process/stop_deadline.h"
-#include "process/store_kind.h"
 #include "process/supervised_server.h"
 #include "protocol/epochs/later_settings.h"
 #include "server/replica/epoch/start_conditions.h"
 #include "server/replica/process_memory.h"
 #include "server/runtime/server_host.h"
-#include "server/runtime/store_claim.h"
 #include "steward/cluster_config.h"
-#include "storage/file_tape.h"
-#include "storage/rocks_store.h"
-#include "storage/set_aside.h"
-#include "storage/store_marker.h"
 
 namespace steward::process {
 namespace {
@@ -100,15 +94,6 @@ Result<ServerFolder> find_own_keys(const ClusterConfig& config, const ServerFlag
   ServerFolder folder{flags.keys, *id};
   if (Status known = check_id(config, folder, role); !known) return known.error();
   return folder;
-}
-
-// Somebody else's lock is kUnavailable to the store, but no connection that could not be made.
-Result<std::unique_ptr<storage::RocksStore>> open_store(const std::string& path) {
-  auto store = storage::RocksStore::open(path);
-  if (!store && store.error().code == ErrorCode::kUnavailable) {
-    return Error{ErrorCode::kIo, store.error().message};
-  }
-  return store;
 }
 
 Result<ServerConfig> parse_listen(const std::string& text, std::uint16_t own_port) {
@@ -214,44 +199,7 @@ Error with_advice(Error error, std::size_t servers) {
   return error;
 }
 
-// All but the records is read and checked before the server says anything else, which may take a
-// while.
-void announce_reading(const std::string& data) {
-  constexpr std::uintmax_t kMuch = 256 << 20;
-  std::error_code none;
-  if (!std::filesystem::exists(data + "/" + storage::StoreMarker::kName, none)) return;
-  std::uintmax_t bytes = 0;
-  std::error_code failed;
-  std::filesystem::directory_iterator file(data, failed);
-  for (; !failed && file != std::filesystem::directory_iterator(); file.increment(failed)) {
-    if (file->path().extension() == storage::FileTape::kSuffix) continue;
-    std::error_code gone;
-    if (const auto size = file->file_size(gone); !gone) bytes += size;
-  }
-  if (bytes > kMuch) log::info("reading {} MiB of data in {}", bytes >> 20, data);
-}
-
 using Host = std::unique_ptr<runtime::ServerHost>;
-
-Result<std::unique_ptr<storage::RocksStore>> open_own_store(const ServerFlags& flags,
-                                                            const OwnServer& own) {
-  announce_reading(flags.data);
-  auto store = open_store(flags.data);
-  if (!store) return store;
-  const auto archive = (*store)->scan(kArchiveRecord);
-  if (!archive) return archive.error();
-  if (!archive->empty()) {
-    return bad_input(flags.data + " is an archive of `steward graph`, and no server's data");
-  }
-  const epochs::Epoch& first = *own.chain.epochs().front();
-  const Bytes& cluster = own.chain.cluster_id();
-  const Status ours =
-      first.has_member(own.key())
-          ? runtime::claim_store(**store, flags.data, first.config, cluster, own.identity.id)
-          : runtime::claim_store(**store, flags.data, cluster, own.key());
-  if (!ours) return ours.error();
-  return store;
-}
 
 // Returns false if the process is told to stop while no change adds this server.
 Result<bool> find_seat(storage::Store& store, replica::StartConditions& conditions,
@@ -271,17 +219,6 @@ Result<bool> find_seat(storage::Store& store, replica::StartConditions& conditio
     if (attempts > 0 && wait_for_stop_signal(kInvitationPause)) return false;
     ask_for_invitation(own);
   }
-}
-
-// In a directory without the damaged files the server knows that it has forgotten
-// what it promised, and does not vote until the others have readmitted it.
-Status put_aside(const ServerFlags& flags, const Error& why) {
-  const auto aside = storage::set_aside(flags.data);
-  if (!aside) return aside.error();
-  log::warning("{}", why.message);
-  log::warning("repairing: the damaged data is now in {}; remove it when nobody needs it any more",
-               *aside);
-  return {};
 }
 
 // A server's process. Each of its runs lasts from opening the store until the server stops, meets
@@ -321,7 +258,7 @@ class Process {
     auto host = start();
     const bool damaged = !host && host.error().code == ErrorCode::kCorrupt;
     if (damaged && flags_.repair && copies() > 1) {
-      if (Status aside = put_aside(flags_, with_advice(host.error(), copies())); !aside) {
+      if (Status aside = put_aside(flags_.data, with_advice(host.error(), copies())); !aside) {
         return report(aside.error());
       }
       host = start();
@@ -346,16 +283,20 @@ class Process {
     deadline_.set_has_saved_steps((*host)->has_saved_steps());
     host->reset();
     if (!handover.empty()) log::info("{}", handover);
-    if (!told_to_stop && !failure_ && end_ == step::Then::kReopen) return std::nullopt;
-    if (!told_to_stop && failure_ && failure_->code == ErrorCode::kCorrupt) {
-      if (own_.chain.current().config.sites.size() > 1 || copies() > 1) {
-        log::warning("loading the state again");
-        return std::nullopt;
-      }
-      log::error(
-          "no other server could give the records back: restore a backup (docs/recovery.md)");
-    }
+    if (!told_to_stop && needs_another_run()) return std::nullopt;
     return finish();
+  }
+
+  // It also logs what becomes of damaged records.
+  bool needs_another_run() const {
+    if (!failure_) return end_ == step::Then::kReopen;
+    if (failure_->code != ErrorCode::kCorrupt) return false;
+    if (own_.chain.current().config.sites.size() > 1 || copies() > 1) {
+      log::warning("loading the state again");
+      return true;
+    }
+    log::error("no other server could give the records back: restore a backup (docs/recovery.md)");
+    return false;
   }
 
   // Says why the last run has ended, and returns the exit code.
@@ -439,7 +380,7 @@ class Process {
     auto options = read_flags(flags_);
     if (!options) return options.error();
     supervisor_.describe(subject_of(own_));
-    auto store = open_own_store(flags_, own_);
+    auto store = open_own_store(flags_.data, own_);
     if (!store) return store.error();
     const auto has_seat = find_seat(**store, start_conditions_, own_);
     if (!has_seat) return has_seat.error();

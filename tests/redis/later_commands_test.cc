@@ -216,8 +216,8 @@ TEST_F(LaterCommands, MessagePack) {
   }
   for (const char* calls :
        {"m.pack(nil, true, false, 0.1, 1/0, -1/0, 5e-324, type, cjson.null)",
-        "m.pack('', ('a'):rep(31), ('a'):rep(32), ('a'):rep(256)), m.pack(('a'):rep(65536)):sub(1, "
-        "9)",
+        "m.pack('', ('a'):rep(31), ('a'):rep(32), ('a'):rep(256))",
+        "m.pack(('a'):rep(65536)):sub(1, 9)",
         "m.pack({}, {1, {2}}, {a = {b = 1}}, {1, nil, 3}, {[0] = 1}, {[2^31] = 1}, {[1.5] = 1})",
         "m.pack({('a'):rep(16):byte(1, -1)}, rawset(KEYS, 1, KEYS))", "m.pack()", "m.unpack()",
         "m.unpack('')", "m.unpack_one()", "m.unpack_one('abc', 1)", "m.unpack_one('abc', 3)",

@@ -40,6 +40,7 @@ Duration monotonic_time() {
 // smallest ones. As in Redis, the first copy does not count as a replica.
 std::uint32_t write_replicas(const ClusterConfig& config) {
   std::vector<std::uint32_t> copies;
+  copies.reserve(config.sites.size());
   for (const SiteConfig& site : config.sites) copies.push_back(site.quorums().quorum());
   std::ranges::sort(copies);
   copies.resize(config.quorums().quorum());

@@ -310,6 +310,11 @@ std::uint64_t end_of_filtered_scan(const Keyspace& map, const Search& search, st
   return bucket == Keyspace::kBuckets ? 0 : cursor_at(bucket << Keyspace::kBucketShift);
 }
 
+// A scan sees at least one key, so that it always advances.
+bool is_out_of_work(const Keyspace& map, const Call& call, std::int64_t keys_seen) {
+  return map.uses_records() && keys_seen > 0 && call.work >= kMaxRequestWork;
+}
+
 // Keys never change their position, and those of one cursor are returned together, so a full
 // iteration sees every key that stays.
 void run_scan(const Keyspace& map, const Call& call, Value& reply) {
@@ -326,8 +331,7 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   std::int64_t seen = 0;
   std::size_t bytes = 0;
   const auto enough = [&] {
-    const bool tired = map.uses_records() && seen > 0 && call.work >= kMaxRequestWork;
-    return tired || seen >= options.count || bytes >= kScanBytes;
+    return is_out_of_work(map, call, seen) || seen >= options.count || bytes >= kScanBytes;
   };
   const auto from = position_of(map, *cursor);
   Search search(map, options.pattern, call);

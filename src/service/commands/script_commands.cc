@@ -342,18 +342,18 @@ void run_script(Keyspace& /*map*/, const Call& call, Value& reply) {
   }
 }
 
+// In Redis, this flag does not put a script into @read, so it is added after the categories.
+constexpr CommandSpec read_only(CommandSpec spec) {
+  spec.flags.add(row::kReadOnly);
+  return spec;
+}
+
 }  // namespace
 
 namespace row {
 
 constexpr Keys kDeclaredKeys = keys_counted_at(2, kReadsAndUpdates, Target::kKeysOfScript);
 constexpr Keys kDeclaredReads = keys_counted_at(2, kReads, Target::kKeysOfScript);
-
-// In Redis, this flag does not put a script into @read, so it is added after the categories.
-constexpr CommandSpec read_only(CommandSpec spec) {
-  spec.flags.add(kReadOnly);
-  return spec;
-}
 
 // clang-format off
 constexpr CommandSpec kScriptCommands[] = {

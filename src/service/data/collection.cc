@@ -125,7 +125,7 @@ bool Collection::erase(BytesView name) {
     tree_.erase({rank_of(key_by_score(ordered_bits(score), name)), 1});
   }
   tree_.erase({rank, 1});
-  if (has_stale_names() && size() == 0) clear();
+  if (has_stale_names() && tree_.size() == stale_.count) clear();  // No member is left.
   return true;
 }
 

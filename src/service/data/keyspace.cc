@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <ranges>
 
 #include "common/split_mix.h"
 #include "service/data/bounded_records.h"
@@ -135,8 +136,7 @@ bool Keyspace::set_tag(BytesView key, std::uint64_t tag) {
 void Keyspace::move_to_records(std::uint64_t bytes) {
   const std::uint64_t left = unmoved_bytes() - std::min(bytes, unmoved_bytes());
   while (unmoved_bytes() > left) {
-    for (const auto& [key, value] : buckets_.take_first())
-      trees_->values.put(*in_records(key), value);
+    for (const auto& [key, value] : buckets_.take_first()) trees_->values.put(place_of(key), value);
   }
 }
 
@@ -278,8 +278,7 @@ bool Keyspace::has_room(std::span<const Pair> pairs) const {
   if (has_room(added)) return true;
   std::uint64_t replaced = 0;
   std::set<BytesView> later;
-  for (auto it = pairs.rbegin(); it != pairs.rend(); ++it) {
-    const auto& [key, value] = *it;
+  for (const auto& [key, value] : std::views::reverse(pairs)) {
     if (!later.insert(key).second) {
       replaced += key.size() + value.size();
     } else if (const auto old = length(key)) {

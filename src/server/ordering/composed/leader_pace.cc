@@ -70,6 +70,10 @@ void show_timeout(const WaitingQueue& queue, step::Outbox& box) {
   box.send(box.others(), wire::KIND_PACE, message);
 }
 
+bool is_large_update(const Bytes& update) { return update.size() >= wire::kBulkBytes; }
+
+bool has_spare_votes(const WaitingQueue& queue) { return queue.is_spare && is_link(queue); }
+
 }  // namespace
 
 LeaderPace::LeaderPace(const EpochConfig& epoch, site::EventQueue& queue, SharedParts& shared,
@@ -213,6 +217,12 @@ bool LeaderPace::expect_by(Account& account, Duration since, Duration allowance)
   return beats_.now() - since >= kEchoAfter;
 }
 
+Duration LeaderPace::travel_time(const WaitingQueue& queue) const {
+  const bool is_large = bytes_of_head(queue) >= wire::kBulkBytes;
+  const std::size_t expected = std::max(bytes_of_head(queue), shared_.transit.expected_bytes());
+  return beats_.from_real(wire::BulkTimes::within(is_large ? expected : 0));
+}
+
 void LeaderPace::look(const Position& now) {
   charge();
   beats_.keep_fresh();
@@ -227,8 +237,7 @@ void LeaderPace::look(const Position& now) {
     if (watched.was_held) oldest = std::min(oldest, queue.since);
     if (!since) continue;
     const bool is_large = bytes_of_head(queue) >= wire::kBulkBytes;
-    const std::size_t expected = std::max(bytes_of_head(queue), shared_.transit.expected_bytes());
-    const Duration travel = beats_.from_real(wire::BulkTimes::within(is_large ? expected : 0));
+    const Duration travel = travel_time(queue);
     Account& account =
         now.site_leads && shared_.window.may_rest(queue.client) ? throttled_ : usual_;
     // A leader that first learns of a spare event when it is shown then postpones it as usual.
@@ -344,29 +353,31 @@ void LeaderPace::show() {
   if (to_show_.empty()) return;
   const std::size_t share =
       local_batch_items(epoch_.cluster) / epoch_.site().servers.size() / to_show_.size();
-  const Duration until = beats_.now() - kShowAfter;
-  const auto is_large = [](const Bytes& update) { return update.size() >= wire::kBulkBytes; };
   for (WaitingQueue& queue : queue_.waiting(site::EventQueue::kOldest)) {
     const auto planned = to_show_.find(queue.stamp);
     if (planned == to_show_.end()) continue;
-    std::erase_if(queue.updates, is_large);
+    std::erase_if(queue.updates, is_large_update);
     show_events(queue, box_.others(), true, box_);
     show_timeout(queue, box_);
-    const bool has_spare_votes = queue.is_spare && is_link(queue);
-    if (!planned->second && !has_spare_votes) continue;
-    if (!queue.client.empty()) {
-      std::vector<Bytes> updates = queue_.updates_until(queue.client, until, share);
-      std::erase_if(updates, is_large);
-      if (updates.size() > queue.updates.size()) send_updates(box_.others(), updates, box_);
-    } else if (queue.data) {
-      // The leader postpones spare votes when it is shown them, so they have to share one wait.
-      const std::size_t most = has_spare_votes ? epoch_.cluster.ordering.link_window / 4 : share;
-      for (const auto& data : queue_.data_until(queue.data->site(), until, most)) {
-        if (data != queue.data) box_.send(box_.others(), wire::KIND_SITE_DATA, *data);
-      }
-    }
+    if (planned->second || has_spare_votes(queue)) show_later_events(queue, share);
   }
   to_show_.clear();
+}
+
+void LeaderPace::show_later_events(const WaitingQueue& queue, std::size_t share) {
+  const Duration until = beats_.now() - kShowAfter;
+  if (!queue.client.empty()) {
+    std::vector<Bytes> updates = queue_.updates_until(queue.client, until, share);
+    std::erase_if(updates, is_large_update);
+    if (updates.size() > queue.updates.size()) send_updates(box_.others(), updates, box_);
+  } else if (queue.data) {
+    // The leader postpones spare votes when it is shown them, so they have to share one wait.
+    const std::size_t most =
+        has_spare_votes(queue) ? epoch_.cluster.ordering.link_window / 4 : share;
+    for (const auto& data : queue_.data_until(queue.data->site(), until, most)) {
+      if (data != queue.data) box_.send(box_.others(), wire::KIND_SITE_DATA, *data);
+    }
+  }
 }
 
 void LeaderPace::add_status(wire::PaceStatus& status) const {

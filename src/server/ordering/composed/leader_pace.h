@@ -77,6 +77,8 @@ class LeaderPace {
   void charge();
   // Returns whether the wait is long enough for an echo.
   bool expect_by(Account& account, Duration since, Duration allowance);
+  // Returns how long the head of this queue may need to reach the leader.
+  Duration travel_time(const site::EventQueue::Waiting& queue) const;
   void look(const Position& now);
   // Returns when the wait of this queue began, or nullopt if the leader need not serve it.
   std::optional<Duration> watch(const site::EventQueue::Waiting& queue, Watched& watched,
@@ -86,6 +88,7 @@ class LeaderPace {
   void plan_showing(Watched& watched, Duration since, const Debt& debt);
   void show_large(site::EventQueue::Waiting queue, Head& head, ServerIndex leader);
   void show();
+  void show_later_events(const site::EventQueue::Waiting& queue, std::size_t share);
 
   const EpochConfig& epoch_;
   const site::EventQueue& queue_;
