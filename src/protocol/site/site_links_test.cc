@@ -57,7 +57,7 @@ TEST_F(SiteLinksTest, TheTimeoutGrowsOnlyForMessagesThatMayNeedTheTime) {
   EXPECT_EQ(timers_.all().at(1).after, 32 * config_.timeouts.link);
 }
 
-TEST_F(SiteLinksTest, TheRaiseShortensATimerThatIsRunningOnce) {
+TEST_F(SiteLinksTest, TheRaiseShortensATimerThatIsRunning) {
   links_.set_rules(Rules(8));
   links_.send(1, wire::LEAF_UPDATE, "first");
   links_.send(1, wire::LEAF_UPDATE, "second");
@@ -70,6 +70,16 @@ TEST_F(SiteLinksTest, TheRaiseShortensATimerThatIsRunningOnce) {
   links_.follow_raise(Rules::newest(), out_);
   flush();
   EXPECT_EQ(timers_.all().at(0).after, config_.timeouts.link);
+}
+
+TEST_F(SiteLinksTest, BatchesAfterTheRaiseLetALongTimerRun) {
+  links_.set_rules(Rules::newest());
+  links_.send(1, wire::LEAF_UPDATE, Bytes(2 << 20, 'x'));
+  flush();
+  wire::LmTimeout timeout;
+  timeout.set_timer(kLinkTimer | 1);
+  for (int i = 0; i < 100; ++i) links_.on_link_timeout(timeout, out_);
+  ASSERT_GT(timers_.all().at(0).after, config_.timeouts.link);
   links_.follow_raise(Rules::newest(), out_);
   EXPECT_TRUE(timers_.is_armed(kLinkTimer | 1));
 }
