@@ -152,6 +152,24 @@ Result<TarMember> tar_member_of(BytesView header, const std::string& long_name, 
   return member;
 }
 
+Error incomplete_tar() { return bad_input("it is incomplete, or not a tar file"); }
+
+// Removes the content that `header` announces from the start of `rest`, and checks both.
+Result<BytesView> take_tar_content(BytesView header, BytesView& rest) {
+  const auto size = kTarSize.number_in(header);
+  if (!size || kTarChecksum.number_in(header) != tar_checksum(Bytes(header))) {
+    return bad_input("it is damaged, or not a tar file");
+  }
+  if (in_whole_blocks(*size) > rest.size()) return incomplete_tar();
+  const BytesView content = rest.substr(0, *size);
+  rest.remove_prefix(in_whole_blocks(*size));
+  const BytesView digest = kTarDigest.text_in(header);
+  if (!digest.empty() && digest != tar_digest(content)) {
+    return bad_input("its member " + presentable(path_in_tar_header(header)) + " is damaged");
+  }
+  return content;
+}
+
 }  // namespace
 
 Bytes encode_tar(const std::vector<TarMember>& members) {
@@ -174,33 +192,24 @@ Result<std::vector<TarMember>> decode_tar(BytesView archive) {
     const BytesView header = archive.substr(0, kTarBlock);
     archive.remove_prefix(kTarBlock);
     if (header.find_first_not_of('\0') == BytesView::npos) return members;
-    const auto size = kTarSize.number_in(header);
-    if (!size || kTarChecksum.number_in(header) != tar_checksum(Bytes(header))) {
-      return bad_input("it is damaged, or not a tar file");
-    }
-    if (in_whole_blocks(*size) > archive.size()) break;
-    const BytesView content = archive.substr(0, *size);
-    archive.remove_prefix(in_whole_blocks(*size));
-    const BytesView digest = kTarDigest.text_in(header);
-    if (!digest.empty() && digest != tar_digest(content)) {
-      return bad_input("its member " + presentable(path_in_tar_header(header)) + " is damaged");
-    }
+    const auto content = take_tar_content(header, archive);
+    if (!content) return content.error();
     const char type = header[kTarTypeOffset];
     if (type == kTarPaxHeader || type == kTarGlobalPaxHeader) {
-      const auto path = path_in_pax_header(content, type == kTarGlobalPaxHeader);
+      const auto path = path_in_pax_header(*content, type == kTarGlobalPaxHeader);
       if (!path) return path.error();
       if (!path->empty()) long_name = *path;
       continue;
     }
     if (type == kTarLongName) {
-      long_name = content.substr(0, content.find('\0'));
+      long_name = content->substr(0, content->find('\0'));
       continue;
     }
-    auto member = tar_member_of(header, std::exchange(long_name, {}), content);
+    auto member = tar_member_of(header, std::exchange(long_name, {}), *content);
     if (!member) return member.error();
     if (!is_apple_double(*member)) members.push_back(std::move(*member));
   }
-  return bad_input("it is incomplete, or not a tar file");
+  return incomplete_tar();
 }
 
 }  // namespace steward::cli

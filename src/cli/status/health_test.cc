@@ -240,6 +240,7 @@ TEST(Health, WordsOffencesItself) {
   for (const ServerIndex accuser : {0U, 2U, 3U}) {
     wire::Evidence* evidence = statuses[{1, accuser}].add_evidence();
     evidence->set_server(2);  // its word on itself is none
+    // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): a peer can send any number.
     evidence->set_offence(static_cast<wire::Offence>(accuser == 0 ? 77 : -1));
   }
   const Health health = judge(epoch_of(config), statuses);

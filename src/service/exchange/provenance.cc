@@ -1,6 +1,7 @@
 #include "service/exchange/provenance.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <vector>
 
@@ -166,8 +167,7 @@ void Provenance::name_reads_in(Request& update) const {
   if (older_) broad.add(older_->of);
   if (records_) broad.add(records_->of);
   if (records_ && !has_records) cell.add_all_of()->set_records(true);
-  for (auto newest = read_.rbegin(); newest != read_.rend(); ++newest) {
-    const auto& [number, read] = *newest;
+  for (const auto& [number, read] : std::views::reverse(read_)) {
     if (named.size() >= kMostNamed) {
       if (!named.contains(number)) broad.add({number + 1, read.adoptions});
     } else if (named.insert(number).second) {

@@ -39,6 +39,7 @@ ServerId any_voter(const ClusterConfig& config, SiteId site, Random& random) {
 
 std::vector<ServerId> members_in(const ClusterConfig& config, SiteId site) {
   std::vector<ServerId> members;
+  members.reserve(config.sites[site].members());
   for (ServerIndex i = 0; i < config.sites[site].members(); ++i) members.push_back({site, i});
   return members;
 }
