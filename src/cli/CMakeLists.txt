@@ -68,6 +68,7 @@ steward_test(cli
     graph/curve_test.cc graph/exported_updates.cc graph/graph_names.cc graph/graph_names_test.cc
     graph/time_of_day.cc graph/time_of_day_test.cc snapshot/certificate.cc
     snapshot/certificate_test.cc status/health.cc status/health_test.cc
+    status/trusted_health_test.cc
     status/key_shares.cc status/key_shares_test.cc status/reach.cc status/reach_test.cc
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
     status/slowness.cc status/slowness_test.cc

@@ -3,10 +3,9 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <functional>
-#include <stdexcept>
 
 #include "cli/status/testing/named_servers.h"
+#include "cli/status/testing/server_reports.h"
 #include "wire/status_counters.h"
 
 namespace steward::cli {
@@ -25,56 +24,6 @@ ClusterConfig cluster() {
 }
 
 epochs::Epoch abc() { return epoch_of(cluster()); }
-
-Statuses all_well(const ClusterConfig& config) {
-  Statuses statuses;
-  for (SiteId site = 0; site < config.sites.size(); ++site) {
-    for (ServerIndex server = 0; server < config.sites[site].members(); ++server) {
-      wire::StatusReply& status = statuses[{site, server}];
-      status.set_sequence(7);
-      status.set_state_digest("same");
-    }
-  }
-  for (auto& [id, status] : statuses) {
-    for (const auto& [other, ignored] : statuses) {
-      if (other == id || !are_linked(config, id, other)) continue;
-      wire::PeerStatus* peer = status.add_peers();
-      peer->set_site(other.site);
-      peer->set_server(other.server);
-      peer->set_hears(true);
-    }
-  }
-  return statuses;
-}
-
-wire::PeerStatus& view(Statuses& statuses, ServerId server, ServerId other) {
-  for (wire::PeerStatus& peer : *statuses.at(server).mutable_peers()) {
-    if (ServerId{peer.site(), peer.server()} == other) return peer;
-  }
-  throw std::logic_error("it has no such peer");
-}
-
-void make_deaf(Statuses& statuses, ServerId server, ServerId other) {
-  wire::PeerStatus& peer = view(statuses, server, other);
-  peer.set_hears(false);
-  peer.set_silence_us(12'000'000);
-}
-
-// In both directions.
-void cut(Statuses& statuses, const std::function<bool(ServerId, ServerId)>& between) {
-  for (const auto& [one, status] : statuses) {
-    for (const auto& [other, ignored] : statuses) {
-      if (one == other || !between(one, other)) continue;
-      make_deaf(statuses, one, other);
-      make_deaf(statuses, other, one);
-    }
-  }
-}
-
-void stand_still(Statuses& statuses, ServerId server) {
-  statuses.at(server).set_updates_wait(true);
-  statuses.at(server).set_standstill_us(9'000'000);
-}
 
 TEST(Health, NobodyAnswers) {
   const Health health = judge(abc(), {});
@@ -509,92 +458,6 @@ TEST(Health, NamesTheServerWithAnotherClusterFile) {
             0U)
       << health.problems[0].text;
   EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos);  // it cannot help the others
-}
-
-class TrustedHealth : public testing::Test {
- protected:
-  using Lines = std::vector<std::string>;
-
-  TrustedHealth() {
-    SiteConfig& site = config_.sites.emplace_back();
-    site.name = "a";
-    site.protocol = LocalProtocol::kTrusted;
-    site.servers.resize(3);
-    site.executors.resize(3);
-    site.executor_faults = 1;
-    config_.site_faults = 0;
-    statuses_ = all_well(config_);
-    for (ServerIndex node = 0; node < 3; ++node) statuses_.at({0, node}).clear_state_digest();
-  }
-
-  Health health() const { return judge(epoch_of(config_), statuses_); }
-
-  void accuse(ServerIndex accuser, ServerIndex accused) {
-    wire::Evidence& evidence = *statuses_.at({0, accuser}).add_evidence();
-    evidence.set_server(accused);
-    evidence.set_offence(wire::OFFENCE_WRONG_STATE);
-  }
-
-  ClusterConfig config_;
-  Statuses statuses_;
-};
-
-TEST_F(TrustedHealth, EachRoleHasItsOwnMargin) {
-  EXPECT_EQ(texts_of(health().problems), Lines{});
-  EXPECT_EQ(health().can_lose,
-            "It can still lose servers: 1 more of a's trusted nodes, 1 more of a's executors, and "
-            "no site.");
-  statuses_.erase({0, 5});
-  EXPECT_EQ(health().can_lose,
-            "It can still lose servers: 1 more of a's trusted nodes (none of a's executors), and "
-            "no site.");
-  statuses_.erase({0, 2});
-  EXPECT_TRUE(health().healthy);
-  EXPECT_EQ(health().can_lose, "It can still lose no server (none of a), and no site.");
-}
-
-TEST_F(TrustedHealth, ExecutorsDoNotMakeUpForTrustedNodes) {
-  statuses_.erase({0, 1});
-  statuses_.erase({0, 2});
-  EXPECT_FALSE(health().healthy);
-  EXPECT_EQ(health().problems.back().text, "site a cannot order updates: too few trusted nodes");
-}
-
-TEST_F(TrustedHealth, AnExecutorCountsOnlyIfItHearsATrustedNode) {
-  cut(statuses_, [](ServerId one, ServerId other) { return one.server > 3 && other.server < 3; });
-  EXPECT_FALSE(health().healthy);
-  EXPECT_EQ(health().problems.back().text,
-            "site a cannot execute updates: fewer than 2 of its executors have the state and hear "
-            "a trusted node");
-}
-
-TEST_F(TrustedHealth, AnExecutorThatFetchesTheStateDoesNotCount) {
-  statuses_.at({0, 3}).mutable_transfer()->set_sequence(128);
-  EXPECT_TRUE(health().healthy);
-  EXPECT_NE(health().can_lose.find("none of a's executors"), std::string::npos);
-  statuses_.at({0, 4}).mutable_transfer()->set_sequence(128);
-  EXPECT_FALSE(health().healthy);
-}
-
-TEST_F(TrustedHealth, OneTrustedNodeIsBelievedAndOneExecutorIsNot) {
-  accuse(3, 4);
-  statuses_.at({0, 3}).set_local_view(7);
-  statuses_.at({0, 3}).set_wide_view(7);
-  stand_still(statuses_, {0, 3});
-  EXPECT_TRUE(health().healthy);
-  EXPECT_EQ(texts_of(health().problems), Lines{});
-  EXPECT_EQ(leader_site(epoch_of(config_), statuses_).view, 0U);
-  accuse(0, 3);
-  ASSERT_EQ(health().problems.size(), 1U);
-  EXPECT_TRUE(health().problems[0].text.starts_with(named("server <0.3> is faulty")));
-}
-
-TEST_F(TrustedHealth, OnlyTheStatesOfExecutorsAreCompared) {
-  statuses_.at({0, 4}).set_state_digest("other");
-  EXPECT_EQ(texts_of(health().problems),
-            Lines{named(
-                "server <0.4> holds another state than 2 others at sequence 7; replace it: steward "
-                "cluster replace-server --server {0.4} --address HOST:PORT --out DIRECTORY")});
 }
 
 }  // namespace
