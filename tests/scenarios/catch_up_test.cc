@@ -484,17 +484,26 @@ TEST_F(StewardCatchUp, EachServerInstallsOneStateAtNineTenthsOfTheLink) {
 // The others still have the batches that the site has missed, but those reach beyond its window.
 TEST_F(StewardCatchUp, NeedsNoStateAfterAShortOutageOnABusyLink) {
   make({"", 80, 16, false, WideProtocol::kSteward});
-  ASSERT_NO_FATAL_FAILURE(miss_briefly(2s));
+  ASSERT_NO_FATAL_FAILURE(miss_briefly(3s));
   (void)take_probe_counts();
   ASSERT_TRUE(catches_up(15s));
   EXPECT_EQ(installations(), 0U);
 }
 
-// The gap is within the window, and a copy for each server would fill the links for good.
+// The gap is within the window. With a copy for each server, the site would receive more than twice
+// the bytes that were written.
 TEST_F(StewardCatchUp, SharesItsRequestsAfterAShortOutageAtHalfLoad) {
   make({"", 50, 16, false, WideProtocol::kSteward});
   ASSERT_NO_FATAL_FAILURE(miss_briefly(1s));
+  std::size_t received = 0;
+  lost_ = [&received](ServerId /*from*/, const wire::Envelope& envelope) {
+    received += envelope.ByteSizeLong();
+    return false;
+  };
   world_->run_for(8s);
+  lost_ = nullptr;
+  const std::size_t written = 9 * kSlowLinkBytesPerS / 2;
+  EXPECT_LT(received, 2 * written);
   EXPECT_TRUE(catches_up(1s));
 }
 

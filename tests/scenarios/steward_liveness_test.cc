@@ -81,6 +81,29 @@ class StewardLiveness : public WorldCase {
     world_->stop_clients();
     EXPECT_TRUE(world_->settle(60s)) << where_they_are();
   }
+  void expect_level_soon_after_loss_of_representative(Rules version) {
+    config_ = steward_cluster();
+    config_.timeouts.view_change = 1s;
+    WorldOptions options;
+    options.rules = version.number();
+    options.workload.users = 36;
+    options.workload.think = 20ms;
+    world_ = *World::make(config_, options);
+    world_->start_clients();
+    world_->run_for(2s);
+    world_->inject(Crash{{1, 0}});
+    world_->run_for(5s);
+    for (int i = 0; i < 50; ++i) {
+      world_->run_for(100ms);
+      for (const ServerIndex server : {1U, 2U, 3U}) {
+        ASSERT_EQ(status({1, server}).local_view(), 1U) << where_they_are();
+        ASSERT_GT(status({1, server}).sequence() + 32, status({2, 1}).sequence())
+            << where_they_are();
+      }
+    }
+    world_->inject(Restart{{1, 0}});
+    finish();
+  }
 };
 
 // Nobody waits for how a view began that others are through with, and the first update after a
@@ -112,21 +135,12 @@ TEST_F(StewardLiveness, ServersThatRestartAndASiteThatWasCutOffKeepTheOthersComp
 
 // The others go on meanwhile, faster than what they did can be asked for in small pieces.
 TEST_F(StewardLiveness, ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon) {
-  ClusterConfig config = steward_cluster();
-  config.timeouts.view_change = 1s;
-  WorldCase::make(config, 36);
-  world_->run_for(2s);
-  world_->inject(Crash{{1, 0}});
-  world_->run_for(5s);
-  for (int i = 0; i < 50; ++i) {
-    world_->run_for(100ms);
-    for (const ServerIndex server : {1U, 2U, 3U}) {
-      ASSERT_EQ(status({1, server}).local_view(), 1U) << where_they_are();
-      ASSERT_GT(status({1, server}).sequence() + 32, status({2, 1}).sequence()) << where_they_are();
-    }
-  }
-  world_->inject(Restart{{1, 0}});
-  finish();
+  expect_level_soon_after_loss_of_representative(Rules::newest());
+}
+
+// Below cluster version 8, a site has no backlog and catches up by reconciliation alone.
+TEST_F(StewardLiveness, ASiteThatLosesItsRepresentativeIsLevelSoonAtVersion7) {
+  expect_level_soon_after_loss_of_representative(Rules(7));
 }
 
 // Snapshots are forgotten in less time than a dead server is waited for.

@@ -351,6 +351,7 @@ set(soak_scenarios
   StewardCatchUp.EachServerInstallsOneStateAtHalfLoad
   StewardCatchUp.Survives*
   StewardLiveness.AServerThatWasAwayCatchesUpWhateverOldCheckpointsItIsShown
+  StewardLiveness.ASiteThatLosesItsRepresentativeIsLevelSoonAtVersion7
   StewardLiveness.ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon
   StewardLiveness.ASiteWithADeadServerGetsASnapshotWhileCheckpointsRace
   StewardLiveness.NobodyHasOtherSitesSendItStateThatItsSiteHas

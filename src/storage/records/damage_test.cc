@@ -21,7 +21,9 @@ struct Server : Holder {
 
   // Flips a bit of the node at this depth on the way to a record, or of its last one.
   void rot(std::uint64_t record, unsigned depth, std::uint64_t where) {
-    Link link = stored->root.link;
+    rot_below(stored->root.link, record, depth, where);
+  }
+  void rot_below(Link link, std::uint64_t record, unsigned depth, std::uint64_t where) {
     const Range bottom{spread(record).position, kMaxDepth};
     for (unsigned at = 0; at < depth; ++at) {
       const auto node = forest->try_read(link, bottom.above(at), Forest::Use::kOnce);
@@ -200,6 +202,33 @@ TEST(Damage, DoesNotStopCompactionOrTheFetchOfANewerSnapshot) {
   server.fetch(donor.checkpoint());
   EXPECT_EQ(server.scrub(), 0U);
   EXPECT_EQ(server.tree.get(spread(7)), "new");
+}
+
+// The installed tree is whole in that range, so a review of it ends the suspicion.
+TEST(Damage, OfADraftIsRepairedByTheNextFetchAfterAStepHasFailedThere) {
+  Server donor;
+  donor.tree.put(spread(7), "new");
+  const Pin target = donor.checkpoint();
+  Server server;
+  {
+    RangeFetch ranges(server.forest);
+    ranges.want(0, target->root.summary(), server.stored);
+    while (!ranges.complete()) {
+      const auto asked = ranges.draw(64);
+      const auto tree_of = [&target](auto) -> const Pin& { return target; };
+      ASSERT_GT(ranges.take(give_ranges(ranges.request(asked), tree_of, 8 << 10), asked), 0U);
+      ranges.give_back(asked);
+    }
+    server.save();
+  }
+  storage::WriteBatch batch;
+  server.forest->note_failure(Range{spread(7).position, kMaxDepth}.above(2), batch);
+  ASSERT_TRUE(server.store.write(batch, true).ok());
+  server.rot_below(server.forest->drafts().at(0).link, 7, 2, 30);
+  review_suspects(*server.forest, {server.stored});
+  ASSERT_TRUE(server.forest->suspects().empty());
+  server.fetch(target);
+  EXPECT_EQ(server.scrub(), 0U);
 }
 
 }  // namespace

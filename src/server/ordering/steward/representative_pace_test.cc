@@ -212,6 +212,22 @@ TEST_F(RepresentativePaceTest, TheLeaderSiteChargesLateAcceptsToTheOtherSites) {
   EXPECT_EQ(debt(), 0ms);
 }
 
+TEST_F(RepresentativePaceTest, ChargesNoOtherSiteWhileTheProposalMayStillBeOnItsLink) {
+  lead();
+  run(200ms);
+  submit();
+  hierarchy::SiteWord proposal;
+  proposal.site = 1;
+  proposal.body.mutable_proposal()->set_global_view(1);
+  proposal.body.mutable_proposal()->set_sequence(1);
+  proposal.batch = wire::make_batch({Bytes(1 << 20, 'x')});
+  pace_.on_site_message(proposal, now_.core);
+  run(2 * shared_.transit.times().across(1 << 20) + 2s);
+  EXPECT_EQ(complained_to_, Sites{});
+  run(1s);
+  EXPECT_EQ(complained_to_, (Sites{0, 2}));
+}
+
 TEST_F(RepresentativePaceTest, TheLeaderSiteFollowsASiteThatHasReplacedTwoRepresentatives) {
   lead();
   run(1s);
