@@ -1,6 +1,7 @@
 // Peers leave a view together, and a doubled timeout ends with its cause.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <optional>
 
 #include "protocol/agreement/progress_watch.h"
@@ -141,6 +142,24 @@ TEST(JointChange, ASiteThatHasMissedMessagesIsToldOfTheAgreement) {
   const Actions answer = peer.receive(3, question);
   ASSERT_EQ(agreed_in(answer), 1U);
   EXPECT_FALSE(answer.sends.back().body.status().has_missed());
+}
+
+// No correct server of a site says that it has missed messages, so there the limit stays.
+TEST(JointChange, ASiteThatHasMissedMessagesIsShownTheViewAgainAtOnce) {
+  for (const bool is_site : {false, true}) {
+    JointPeer peer(Protocol::kPaxos, is_site);
+    peer.replace_leader();
+    ASSERT_GT(peer.view(), 0U);
+    const auto shows_view = [&peer](bool has_missed) {
+      wire::AgreementMessage body;
+      body.mutable_status()->set_has_missed(has_missed);
+      return std::ranges::any_of(peer.receive(1, body).sends,
+                                 [](const auto& send) { return send.body.has_new_view(); });
+    };
+    EXPECT_TRUE(shows_view(false));
+    EXPECT_FALSE(shows_view(false));
+    EXPECT_EQ(shows_view(true), is_site);
+  }
 }
 
 TEST(JointChange, APaxosSiteBetweenViewsJoinsOneThatGivesUpTheNewView) {

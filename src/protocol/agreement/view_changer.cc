@@ -11,7 +11,8 @@
 namespace steward::agreement {
 namespace {
 
-// One peer is shown the installed view and its proof at most once in so many ticks.
+// One peer is shown the installed view and its proof at most once in so many ticks, unless it is a
+// site that has missed messages.
 constexpr std::uint32_t kTicksBetweenProofs = 5;
 // This mark shares a number with those ticks, because the format of a saved core is fixed.
 constexpr std::uint32_t kHasAskedAgain = 1U << 31U;
