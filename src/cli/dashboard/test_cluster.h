@@ -5,6 +5,7 @@
 
 #include "cli/dashboard/cluster_view.h"
 #include "cli/status/testing/named_servers.h"
+#include "cli/status/testing/server_reports.h"
 
 namespace steward::cli::dashboard {
 
@@ -22,22 +23,9 @@ inline ClusterConfig pbft_sites(SiteId sites) {
 
 // All servers answer, hear each other, and have executed so many updates.
 inline Statuses healthy_statuses(const ClusterConfig& config, std::uint64_t updates = 0) {
-  Statuses statuses;
-  for (SiteId site = 0; site < config.sites.size(); ++site) {
-    for (ServerIndex server = 0; server < config.sites[site].members(); ++server) {
-      statuses[{site, server}].set_updates_executed(updates);
-    }
-  }
-  for (auto& [id, status] : statuses) {
-    for (const auto& [other, ignored] : statuses) {
-      if (other == id || !are_linked(config, id, other)) continue;
-      wire::PeerStatus* peer = status.add_peers();
-      peer->set_site(other.site);
-      peer->set_server(other.server);
-      peer->set_hears(true);
-    }
-  }
-  return statuses;
+  wire::StatusReply common;
+  common.set_updates_executed(updates);
+  return connected_statuses(config, common);
 }
 
 inline void cut_off(Statuses& statuses, SiteId site) {

@@ -212,14 +212,7 @@ TEST(Damage, OfADraftIsRepairedByTheNextFetchAfterAStepHasFailedThere) {
   Server server;
   {
     RangeFetch ranges(server.forest);
-    ranges.want(0, target->root.summary(), server.stored);
-    while (!ranges.complete()) {
-      const auto asked = ranges.draw(64);
-      const auto tree_of = [&target](auto) -> const Pin& { return target; };
-      ASSERT_GT(ranges.take(give_ranges(ranges.request(asked), tree_of, 8 << 10), asked), 0U);
-      ranges.give_back(asked);
-    }
-    server.save();
+    server.fetch_draft(ranges, target);
   }
   storage::WriteBatch batch;
   server.forest->note_failure(Range{spread(7).position, kMaxDepth}.above(2), batch);

@@ -2,11 +2,11 @@
 #pragma once
 
 #include <algorithm>
-#include <cstdint>
 #include <string>
 
 #include "cli/status/health.h"
 #include "cli/status/testing/named_servers.h"
+#include "cli/status/testing/server_reports.h"
 #include "common/features.h"
 
 namespace steward::cli {
@@ -18,18 +18,10 @@ struct ConnectedSites {
       config.sites.emplace_back().name = name;
       config.sites.back().servers.resize(4);
     }
-    for (std::uint32_t one = 0; one < 12; ++one) {
-      wire::StatusReply& status = statuses[{one / 4, one % 4}];
-      status.set_rules(kNewestRules);
-      status.set_sequence(7);
-      for (std::uint32_t other = 0; other < 12; ++other) {
-        if (other == one) continue;
-        wire::PeerStatus& peer = *status.add_peers();
-        peer.set_site(other / 4);
-        peer.set_server(other % 4);
-        peer.set_hears(true);
-      }
-    }
+    wire::StatusReply common;
+    common.set_rules(kNewestRules);
+    common.set_sequence(7);
+    statuses = connected_statuses(config, common);
   }
 
   Health health() const { return judge(epoch_of(config), statuses); }

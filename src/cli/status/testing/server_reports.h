@@ -8,13 +8,12 @@
 
 namespace steward::cli {
 
-inline Statuses all_well(const ClusterConfig& config) {
+// Each server reports `common`, and hears every server to which it has a link.
+inline Statuses connected_statuses(const ClusterConfig& config, const wire::StatusReply& common) {
   Statuses statuses;
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     for (ServerIndex server = 0; server < config.sites[site].members(); ++server) {
-      wire::StatusReply& status = statuses[{site, server}];
-      status.set_sequence(7);
-      status.set_state_digest("same");
+      statuses[{site, server}] = common;
     }
   }
   for (auto& [id, status] : statuses) {
@@ -27,6 +26,13 @@ inline Statuses all_well(const ClusterConfig& config) {
     }
   }
   return statuses;
+}
+
+inline Statuses all_well(const ClusterConfig& config) {
+  wire::StatusReply common;
+  common.set_sequence(7);
+  common.set_state_digest("same");
+  return connected_statuses(config, common);
 }
 
 inline wire::PeerStatus& view(Statuses& statuses, ServerId server, ServerId other) {

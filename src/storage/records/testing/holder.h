@@ -45,6 +45,15 @@ struct Holder {
   // With so many answers at most; how many bytes they had.
   std::size_t fetch(const Pin& target, std::uint64_t answers = ~0ULL) {
     RangeFetch ranges(forest);
+    const std::size_t bytes = fetch_draft(ranges, target, answers);
+    if (!ranges.complete()) return bytes;
+    tree.become(ranges.pin(0)->root);
+    forest->drafts().clear();
+    EXPECT_EQ(checkpoint()->root.summary(), target->root.summary());
+    return bytes;
+  }
+  // This saves what it has fetched as a draft, and does not install it.
+  std::size_t fetch_draft(RangeFetch& ranges, const Pin& target, std::uint64_t answers = ~0ULL) {
     ranges.want(0, target->root.summary(), stored);
     std::size_t bytes = 0;
     for (; answers > 0 && !ranges.complete(); --answers) {
@@ -56,10 +65,6 @@ struct Holder {
       bytes += answer.size();
     }
     save();
-    if (!ranges.complete()) return bytes;
-    tree.become(ranges.pin(0)->root);
-    forest->drafts().clear();
-    EXPECT_EQ(checkpoint()->root.summary(), target->root.summary());
     return bytes;
   }
 
