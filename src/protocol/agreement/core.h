@@ -52,8 +52,8 @@ struct Message {
   wire::BatchPtr batch;
   Bytes header;
   std::map<PeerId, Birth> births = {};  // that a ViewChange shows, without the bytes that say so
-  // False: the host would drop whatever is sent to `from` alone, so nothing large is made for it.
-  // The core's state does not depend on this.
+  // If this is false, the host would drop whatever is sent to `from` alone, so nothing large is
+  // made for it. The core's state depends on this only together with `pursues_view`.
   bool answerable = true;
   // True: a Status is answered without batches if the first one that `from` lacks is discarded.
   bool stops_at_gap = false;

@@ -44,8 +44,6 @@ void Retransmission::on_status(const Message& message, Actions& actions) {
   suspicion_.on_status(peer, status);
   if (!exchange_.may_answer(peer)) return rejections_.increment(counters::kExcessStatus);
   const bool more = message.answerable && answer(message, actions);
-  // The site may have dropped the proof of this view, and the next repetition can be far away.
-  if (options_.reliable && suspicion_.is_news_to(status)) view_changer_.forget_shown(peer);
   view_changer_.on_status(message, actions);
   // If this peer has more to give or to get, its own Status brings the other's next one at once.
   if (more || status.committed() > log_.committed() || view_changer_.is_behind(peer, status) ||

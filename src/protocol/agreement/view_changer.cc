@@ -165,6 +165,9 @@ void ViewChanger::on_status(const Message& message, Actions& actions) {
     return;
   }
   const bool lacks_view = status.view() < view || (status.view() == view && status.changing());
+  // The site may have dropped the proof of this view, and the next repetition can be far away.
+  const bool has_missed = options_.reliable && suspicion_.is_news_to(status);
+  if (has_missed) forget_shown(peer);
   if (const auto shown = shown_.find(peer); shown != shown_.end()) {
     // A site drops the proof while it lacks its state, and asks only once when it has that.
     shown->second &= ~kHasAskedAgain;
@@ -173,7 +176,8 @@ void ViewChanger::on_status(const Message& message, Actions& actions) {
   }
   if (!lacks_view) return;
   const bool is_put_off = !message.answerable && message.pursues_view;
-  shown_.emplace(peer, kTicksBetweenProofs | (is_put_off ? kHasAskedAgain : 0));
+  const std::uint32_t ticks = is_put_off && has_missed ? 1 : kTicksBetweenProofs;
+  shown_.emplace(peer, ticks | (is_put_off ? kHasAskedAgain : 0));
   if (message.answerable) show_installed(peer, actions);
 }
 

@@ -24,7 +24,8 @@ namespace {
 static_assert(limits::kMaxUpdateBytes <= limits::kMaxWideBatchBytes);
 constexpr std::size_t kMaxWideBodyBytes = limits::kMaxSiteDataBytes - (64 << 10);
 
-// One batch of events gives another site at most so many answers, even to a flood of statuses.
+// One batch of events gives another site at most so many answers, even to a flood of statuses. Only
+// the proof of a view may follow them, in the answer that reaches the limit.
 constexpr std::uint32_t kMaxAnswers = 64;
 
 constexpr std::size_t kWidePageBytes = 64 << 10;
@@ -58,6 +59,10 @@ std::unique_ptr<agreement::Core> fresh_wide_core(const ClusterConfig& config, Si
 bool carries_batch(const wire::AgreementMessage& body) {
   return body.has_pre_prepare() || body.has_proposal() || body.has_committed() ||
          body.has_batch_shown();
+}
+
+bool shows_view(const wire::AgreementMessage& body) {
+  return body.has_view_change() || body.has_new_view() || body.has_evidence();
 }
 
 // Returns whether `self` has all the view changes on which the new view rests.
@@ -426,7 +431,10 @@ void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loo
   if (!make_transferable(config_, application_.rules(), self_, send.body)) {
     return rejections_.increment(counters::kUnprovable);
   }
-  if (send.to && ++answers_[*send.to] > kMaxAnswers) {
+  // The core records that it has shown its view, and does not show it again for several ticks.
+  const bool is_owed =
+      shows_view(send.body) && application_.rules().has(Feature::kJointViewChanges);
+  if (send.to && ++answers_[*send.to] > kMaxAnswers && !is_owed) {
     return rejections_.increment(counters::kExcessAnswers);
   }
   if (is_needless(send)) {  // It counts as an answer, because the search takes time.

@@ -6,6 +6,7 @@
 
 #include "protocol/agreement/status_exchange.h"
 #include "protocol/site/testing/machine_parts.h"
+#include "protocol/site/wide_status.h"
 
 namespace steward::site {
 namespace {
@@ -40,18 +41,19 @@ class WideAgreementTest : public testing::MachinePartsTest {
   Kinds answer_to(SiteId site, const Body& body) {
     wire::SiteData data;
     data.set_site(site);
-    data.add_leaves()->set_body(body.SerializeAsString());
+    data.add_leaves()->set_body(encode_for_sites(body));
     if (body.has_proposal()) data.mutable_leaves(0)->set_attachment(empty_->encoded);
     wide_.on_message(data, data.leaves(0), out_);
     return sent_to(site);
   }
-  Kinds answer_to_status(SiteId site, View view) {
+  Kinds answer_to_status(SiteId site, View view, bool has_missed = false) {
     Body body;
     body.mutable_status()->set_view(view);
+    body.mutable_status()->set_has_missed(has_missed);
     return answer_to(site, body);
   }
-  Kinds sent_while_idle(SiteId site) {
-    for (int tick = 0; tick < 20; ++tick) {
+  Kinds sent_while_idle(SiteId site, int ticks = 20) {
+    for (; ticks > 0; --ticks) {
       wide_.step(agreement::TimerFired{agreement::StatusExchange::kTimer}, out_);
     }
     return sent_to(site);
@@ -65,6 +67,16 @@ class WideAgreementTest : public testing::MachinePartsTest {
     enter_view_one();
     EXPECT_EQ(answer_to_status(2, 0), Kinds{Body::kNewView});
     EXPECT_EQ(answer_to_status(2, 0), Kinds{});
+  }
+  // This site commits a batch in view 1, and shows it to site 2 so often in one batch of events.
+  void give_site_two_answers(int count) {
+    enter_view_one();
+    Body body;
+    body.mutable_proposal()->set_view(1);
+    body.mutable_proposal()->set_sequence(1);
+    body.mutable_proposal()->set_digest(empty_->digest.str());
+    answer_to(1, body);
+    for (; count > 0; --count) ASSERT_EQ(answer_to_status(2, 1), Kinds{Body::kCommitted});
   }
   // The two other sites have exchanged their roles in view 2.
   void expect_answers_to_view_two(const Kinds& expected) {
@@ -132,6 +144,26 @@ TEST_F(WideAgreementTest, DoesNotRemindASiteThatHasReachedTheView) {
   let_site_two_ask_twice();
   answer_to_status(2, 1);
   EXPECT_EQ(sent_while_idle(2), Kinds{});
+}
+
+TEST_F(WideAgreementTest, TheLimitOnAnswersDoesNotCutOffTheProofOfAView) {
+  give_site_two_answers(63);
+  EXPECT_EQ(answer_to_status(2, 0, true), (Kinds{Body::kCommitted, Body::kNewView}));
+  EXPECT_EQ(answer_to_status(2, 0, true), Kinds{});
+}
+
+TEST_F(WideAgreementTest, TheLimitOnAnswersCutsOffTheProofAtVersionEight) {
+  application_.set_rules(8);
+  give_site_two_answers(63);
+  EXPECT_EQ(answer_to_status(2, 0), Kinds{Body::kCommitted});
+}
+
+TEST_F(WideAgreementTest, ASiteThatHasMissedMessagesAndGotNoAnswerIsRemindedAfterOneTick) {
+  give_site_two_answers(64);
+  EXPECT_EQ(answer_to_status(2, 0, true), Kinds{});
+  wide_.finish_batch(out_);
+  EXPECT_EQ(sent_while_idle(2, 1), Kinds{Body::kStatus});
+  EXPECT_EQ(answer_to_status(2, 0), (Kinds{Body::kCommitted, Body::kNewView}));
 }
 
 TEST_F(WideAgreementTest, NeitherRemindsNorAsksAtVersionSeven) {
