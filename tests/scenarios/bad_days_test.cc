@@ -159,6 +159,19 @@ TEST_P(BadDay, AHealedCutDoesNotSlowTheNextFailover) {
   EXPECT_LT(time_of_write(1), usual_failover());
 }
 
+// These cuts raise the observed delay of the links of site 1.
+TEST_P(BadDay, RepeatedCutsDoNotSlowTheNextFailover) {
+  for (int round = 0; round < 3; ++round) {
+    world_->inject(CutSite{1, true});
+    begin_write(1);
+    world_->run_for(8s);
+    world_->inject(CutSite{1, false});
+    world_->run_for(10s);
+  }
+  inject_in<Crash>(0);
+  EXPECT_LT(time_of_write(1), usual_failover());
+}
+
 TEST_P(BadDay, EarlierFailoversDoNotSlowTheNext) {
   for (SiteId round = 0; round < 4; ++round) {
     const SiteId leader = round % 3;

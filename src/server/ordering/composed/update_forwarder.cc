@@ -143,6 +143,8 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::on_late_timer(Leaders leader
                                                                   Duration extra_delay) {
   late_timer_.on_fired();
   const Duration tick = epoch_.cluster.timeouts.client_retry / kTicksInT0;
+  if (stall_.executed != order_.executed()) stall_ = {.executed = order_.executed()};
+  stall_.length += tick;
   std::vector<site::UpdateKey> ended;
   for (auto& [key, one] : kept_) {
     one.age += tick;
@@ -168,14 +170,22 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
   std::vector<verify::CheckedUpdate> late;
   for (auto& [key, one] : kept_) {
     const Duration limit = late_after(one, extra_delay);
-    if (one.age < limit || order_.settled(key)) continue;
+    if ((one.age < limit && !reveals_stall(key, one)) || order_.settled(key)) continue;
     if (one.age - one.sent >= limit) avoid_receiver_of(one);
     const bool is_first_of_client = late_clients.insert(key.client).second;
     if (one.late || (already_late + late.size() >= kMaxLate && !is_first_of_client)) continue;
-    one.late = true;
+    if (one.age < limit) probe<"update is late before the delay of slow links has passed">();
+    one.late = stall_.is_announced = true;
     late.push_back(one.update);
   }
   return late;
+}
+
+// Outages also raise the delay of links, and must not postpone the replacement of a silent leader
+// site. One late update starts the timers of all sites, and adds little to their load.
+bool UpdateForwarder::reveals_stall(const site::UpdateKey& key, const Kept& one) const {
+  return !stall_.is_announced && order_.due(key) &&
+         std::min(one.age, stall_.length) >= late_after(one, Duration(0));
 }
 
 bool UpdateForwarder::can_be_timed(const site::UpdateKey& key, const Kept& one) const {

@@ -91,6 +91,28 @@ TEST_F(UpdateForwarderTest, EachClientHasALateUpdateBeyondTheLimit) {
   EXPECT_EQ(wait_for_t0().at(0).encoded, other);
 }
 
+TEST_F(UpdateForwarderTest, SlowLinksPostponeAllButOneLateUpdateOfAStall) {
+  const auto late_in = [this](int ticks) {
+    std::size_t late = 0;
+    for (; ticks > 0; --ticks) late += forwarder_.on_late_timer(kSite0, 60s).size();
+    return late;
+  };
+  const auto execute = [this] {
+    state_.application.execute(state_.executed() + 1, wire::make_batch({}));
+  };
+  for (std::uint64_t session = 1; session <= 3; ++session) {
+    forwarder_.forward(update(session), kSite0);
+  }
+  for (int round = 0; round < 4; ++round) {
+    execute();
+    EXPECT_EQ(late_in(3), 0U);
+  }
+  EXPECT_EQ(late_in(1), 1U);
+  EXPECT_EQ(late_in(20), 0U);
+  execute();
+  EXPECT_EQ(late_in(4), 1U);
+}
+
 TEST_F(UpdateForwarderTest, BoundsAClientUntilItsUpdatesAreExecuted) {
   const Bytes payload(1 << 20, 'x');
   for (std::uint64_t session = 1; session <= 5; ++session) {
