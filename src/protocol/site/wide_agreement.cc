@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "common/check.h"
@@ -25,7 +26,7 @@ static_assert(limits::kMaxUpdateBytes <= limits::kMaxWideBatchBytes);
 constexpr std::size_t kMaxWideBodyBytes = limits::kMaxSiteDataBytes - (64 << 10);
 
 // One batch of events gives another site at most so many answers, even to a flood of statuses. Only
-// the proof of a view may follow them, in the answer that reaches the limit.
+// a timer's Status may follow them, and the proof of a view in the answer that reaches the limit.
 constexpr std::uint32_t kMaxAnswers = 64;
 
 constexpr std::size_t kWidePageBytes = 64 << 10;
@@ -384,10 +385,11 @@ void WideAgreement::step(agreement::Event event, LmOutputs& out) {
   events.push_back(std::move(event));
   while (!events.empty()) {
     agreement::Actions actions;
+    const bool is_timer = std::holds_alternative<agreement::TimerFired>(events.front());
     core_->set_rules(application_.rules());
     core_->step(std::move(events.front()), actions);
     events.pop_front();
-    for (agreement::Send& each : actions.sends) send(std::move(each), events);
+    for (agreement::Send& each : actions.sends) send(std::move(each), is_timer, events);
     for (const agreement::TimerChange& change : actions.timers) {
       STEWARD_CHECK(change.timer <= kMaxWideTimer);
       if (change.after) {
@@ -427,13 +429,15 @@ bool WideAgreement::is_needless(const agreement::Send& send) const {
          std::ranges::any_of(links_.all().at(*send.to).unacknowledged(), carries_it);
 }
 
-void WideAgreement::send(agreement::Send send, std::deque<agreement::Event>& loopback) {
+void WideAgreement::send(agreement::Send send, bool is_from_timer,
+                         std::deque<agreement::Event>& loopback) {
   if (!make_transferable(config_, application_.rules(), self_, send.body)) {
     return rejections_.increment(counters::kUnprovable);
   }
-  // The core records that it has shown its view, and does not show it again for several ticks.
-  const bool is_owed =
-      shows_view(send.body) && application_.rules().has(Feature::kJointViewChanges);
+  // The core does not repeat the proof of its view for several ticks, or a reminder at all.
+  const bool is_reminder = is_from_timer && send.body.has_status();
+  const bool is_owed = (is_reminder || shows_view(send.body)) &&
+                       application_.rules().has(Feature::kJointViewChanges);
   if (send.to && ++answers_[*send.to] > kMaxAnswers && !is_owed) {
     return rejections_.increment(counters::kExcessAnswers);
   }

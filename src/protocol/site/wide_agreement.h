@@ -107,7 +107,7 @@ class WideAgreement {
   void add_pending(const UpdateKey& key, const Bytes& update, SiteId from, bool late);
   bool is_in_flight(SiteId to, const Bytes& body, std::size_t bytes) const;
   bool is_needless(const agreement::Send& send) const;
-  void send(agreement::Send send, std::deque<agreement::Event>& loopback);
+  void send(agreement::Send send, bool is_from_timer, std::deque<agreement::Event>& loopback);
   void transmit(agreement::Send send, std::deque<agreement::Event>& loopback);
   void execute(const agreement::Commit& commit, std::deque<agreement::Event>& loopback);
   void take_back(const agreement::Released& released);

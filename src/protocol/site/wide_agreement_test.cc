@@ -161,8 +161,8 @@ TEST_F(WideAgreementTest, TheLimitOnAnswersCutsOffTheProofAtVersionEight) {
 TEST_F(WideAgreementTest, ASiteThatHasMissedMessagesAndGotNoAnswerIsRemindedAfterOneTick) {
   give_site_two_answers(64);
   EXPECT_EQ(answer_to_status(2, 0, true), Kinds{});
-  wide_.finish_batch(out_);
   EXPECT_EQ(sent_while_idle(2, 1), Kinds{Body::kStatus});
+  wide_.finish_batch(out_);
   EXPECT_EQ(answer_to_status(2, 0), (Kinds{Body::kCommitted, Body::kNewView}));
 }
 

@@ -1,5 +1,5 @@
 // The bound that an operator would accept. Under light load, a client waits for at most a few
-// failovers with undoubled timeouts, whatever came before
+// failovers with undoubled timeouts, however long earlier outages have lasted
 // (docs/protocols/agreement.md#liveness-bounds).
 #pragma once
 

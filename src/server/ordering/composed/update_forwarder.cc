@@ -143,8 +143,8 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::on_late_timer(Leaders leader
                                                                   Duration extra_delay) {
   late_timer_.on_fired();
   const Duration tick = epoch_.cluster.timeouts.client_retry / kTicksInT0;
-  if (stall_.executed != order_.executed()) stall_ = {.executed = order_.executed()};
-  stall_.length += tick;
+  if (std::exchange(executed_, order_.executed()) != order_.executed()) stalled_for_ = Duration(0);
+  stalled_for_ += tick;
   std::vector<site::UpdateKey> ended;
   for (auto& [key, one] : kept_) {
     one.age += tick;
@@ -162,20 +162,24 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::on_late_timer(Leaders leader
 std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_delay) {
   std::size_t already_late = 0;
   std::set<Bytes> late_clients;
+  bool is_work_expected = false;
   for (const auto& [key, one] : kept_) {
     if (!one.late) continue;
     ++already_late;
     late_clients.insert(key.client);
+    is_work_expected = is_work_expected || is_awaited(key, one);
   }
   std::vector<verify::CheckedUpdate> late;
   for (auto& [key, one] : kept_) {
     const Duration limit = late_after(one, extra_delay);
-    if ((one.age < limit && !reveals_stall(key, one)) || order_.settled(key)) continue;
+    const bool is_early = one.age < limit;
+    if (is_early && (is_work_expected || !reveals_stall(key, one))) continue;
+    if (order_.settled(key)) continue;
     if (one.age - one.sent >= limit) avoid_receiver_of(one);
     const bool is_first_of_client = late_clients.insert(key.client).second;
     if (one.late || (already_late + late.size() >= kMaxLate && !is_first_of_client)) continue;
-    if (one.age < limit) probe<"update is late before the delay of slow links has passed">();
-    one.late = stall_.is_announced = true;
+    if (is_early) probe<"update is late before the delay of slow links has passed">();
+    one.late = is_work_expected = true;
     late.push_back(one.update);
   }
   return late;
@@ -184,8 +188,11 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
 // Outages also raise the delay of links, and must not postpone the replacement of a silent leader
 // site. One late update starts the timers of all sites, and adds little to their load.
 bool UpdateForwarder::reveals_stall(const site::UpdateKey& key, const Kept& one) const {
-  return !stall_.is_announced && order_.due(key) &&
-         std::min(one.age, stall_.length) >= late_after(one, Duration(0));
+  return std::min(one.age, stalled_for_) >= late_after(one, Duration(0)) && is_awaited(key, one);
+}
+
+bool UpdateForwarder::is_awaited(const site::UpdateKey& key, const Kept& one) const {
+  return order_.due(key) && !order_.has_reply(key, one.update.origin);
 }
 
 bool UpdateForwarder::can_be_timed(const site::UpdateKey& key, const Kept& one) const {
@@ -264,7 +271,7 @@ void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
 bool UpdateForwarder::has_awaited_update() const {
   return std::ranges::any_of(kept_, [this](const auto& entry) {
     const auto& [key, one] = entry;
-    return !one.late && order_.due(key) && !order_.has_reply(key, one.update.origin);
+    return !one.late && is_awaited(key, one);
   });
 }
 

@@ -45,7 +45,7 @@ class UpdateForwarder {
   // Returns the gathered updates if this server has become the leader meanwhile.
   [[nodiscard]] std::vector<Bytes> on_gather_timer(Leaders leaders);  // TimerClass::kForward
   // Returns the updates that have now become late, and which this site therefore has to order.
-  // `extra_delay` is that of slow links. It does not apply to one update of each stall.
+  // `extra_delay` is that of slow links. In a stall, the first late update is exempt from it.
   [[nodiscard]] std::vector<verify::CheckedUpdate> on_late_timer(  // TimerClass::kLate
       Leaders leaders, Duration extra_delay);
   void forget(const site::UpdateKey& key);
@@ -88,13 +88,6 @@ class UpdateForwarder {
     bool rerouted = false;
   };
 
-  // The time in which nothing has been executed. It is counted only while updates are kept.
-  struct Stall {
-    Sequence executed = 0;
-    Duration length{0};
-    bool is_announced = false;  // An update has become late in it.
-  };
-
   bool keep(const verify::CheckedUpdate& update);  // false if its client has too many
   bool can_be_timed(const site::UpdateKey& key, const Kept& one) const;
   void flush(Leaders leaders);
@@ -103,6 +96,7 @@ class UpdateForwarder {
   void avoid_receiver_of(const Kept& one);
   Duration late_after(const Kept& one, Duration extra_delay) const;
   std::vector<verify::CheckedUpdate> mark_late(Duration extra_delay);
+  bool is_awaited(const site::UpdateKey& key, const Kept& one) const;
   bool reveals_stall(const site::UpdateKey& key, const Kept& one) const;
 
   const EpochConfig& epoch_;
@@ -117,7 +111,8 @@ class UpdateForwarder {
   std::size_t bytes_ = 0;
   std::map<Bytes, std::size_t> bytes_by_client_;
   step::Timer late_timer_;
-  Stall stall_;
+  Sequence executed_ = 0;    // at the last tick of that timer
+  Duration stalled_for_{0};  // The ticks have found nothing new executed for so long.
   // From this server's index to that of the receiver. Each client has its own, or a faulty one
   // would steer all.
   std::map<Bytes, std::uint32_t> shifts_;

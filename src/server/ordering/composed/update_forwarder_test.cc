@@ -110,7 +110,9 @@ TEST_F(UpdateForwarderTest, SlowLinksPostponeAllButOneLateUpdateOfAStall) {
   EXPECT_EQ(late_in(1), 1U);
   EXPECT_EQ(late_in(20), 0U);
   execute();
-  EXPECT_EQ(late_in(4), 1U);
+  EXPECT_EQ(late_in(20), 0U);
+  forwarder_.forget(key_of(update(1)));
+  EXPECT_EQ(late_in(1), 1U);
 }
 
 TEST_F(UpdateForwarderTest, BoundsAClientUntilItsUpdatesAreExecuted) {
