@@ -169,7 +169,7 @@ def remove(fleet: Fleet) -> None:
     fleet.destroy("10.1.0.1")
 
     stopped = fleet.machine("10.1.0.2")
-    stopped.run("systemctl stop steward.target")
+    stopped.run("systemctl stop steward.target 'steward-*'")
     said = fleet.operator.run("steward status")
     silent = [line for line in said.splitlines() if "does not answer" in line]
     expect(silent and all(members[stopped.address] in line for line in silent)
