@@ -62,19 +62,6 @@ bool carries_batch(const wire::AgreementMessage& body) {
          body.has_batch_shown();
 }
 
-bool shows_view(const wire::AgreementMessage& body) {
-  return body.has_view_change() || body.has_new_view() || body.has_evidence();
-}
-
-// Returns whether `self` has all the view changes on which the new view rests.
-bool has_view_changes(const wire::NewView& new_view, const std::map<SiteId, View>& seen,
-                      SiteId self) {
-  return std::ranges::all_of(new_view.view_changes(), [&](const wire::ViewChangeRef& ref) {
-    const auto change = seen.find(ref.peer());
-    return ref.peer() == self || (change != seen.end() && change->second >= new_view.view());
-  });
-}
-
 // Adds the incarnations of sites that a ViewChange shows.
 void add_shown_incarnations(agreement::Message& message) {
   for (const Bytes& statement : message.body.view_change().births()) {

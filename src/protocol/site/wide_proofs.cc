@@ -1,5 +1,6 @@
 #include "protocol/site/wide_proofs.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -58,6 +59,18 @@ bool make_transferable(const ClusterConfig& config, Rules rules, SiteId self,
   proofs->Swap(&others);
   voters.insert(self);
   return voters.size() >= config.quorums().quorum();
+}
+
+bool shows_view(const wire::AgreementMessage& body) {
+  return body.has_view_change() || body.has_new_view() || body.has_evidence();
+}
+
+bool has_view_changes(const wire::NewView& new_view, const std::map<SiteId, View>& seen,
+                      SiteId self) {
+  return std::ranges::all_of(new_view.view_changes(), [&](const wire::ViewChangeRef& ref) {
+    const auto change = seen.find(ref.peer());
+    return ref.peer() == self || (change != seen.end() && change->second >= new_view.view());
+  });
 }
 
 }  // namespace steward::site

@@ -1,6 +1,8 @@
-// These functions adapt the proofs in messages of wide PBFT, in which a site's signature stands in
-// for its own vote (docs/protocols/sites.md#certificates-among-sites).
+// These functions handle the proofs in messages among sites. Under PBFT, a site's signature stands
+// in for its own vote (docs/protocols/sites.md#certificates-among-sites).
 #pragma once
+
+#include <map>
 
 #include "common/features.h"
 #include "common/ids.h"
@@ -25,5 +27,12 @@ bool add_senders_proof(const ClusterConfig& config, Rules rules, SiteId from,
 // not grow again at the next site. Returns false if the voters are not a quorum.
 bool make_transferable(const ClusterConfig& config, Rules rules, SiteId self,
                        wire::AgreementMessage& body);
+
+// Returns whether a message that this site sends is a part of the proof of a view.
+bool shows_view(const wire::AgreementMessage& body);
+
+// Returns whether `self` has all the view changes on which the new view rests.
+bool has_view_changes(const wire::NewView& new_view, const std::map<SiteId, View>& seen,
+                      SiteId self);
 
 }  // namespace steward::site
