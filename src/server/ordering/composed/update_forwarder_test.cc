@@ -6,6 +6,8 @@
 namespace steward::ordering {
 namespace {
 
+bool is_always_held(const site::UpdateKey& /*key*/) { return true; }
+
 class UpdateForwarderTest : public PartTest {
  protected:
   static constexpr UpdateForwarder::Leaders kSite0{0, 0};
@@ -21,7 +23,7 @@ class UpdateForwarderTest : public PartTest {
   }
   ServerId receiver() { return take_sent(wire::KIND_FORWARD).at(0).to.at(0); }
 
-  UpdateForwarder forwarder_{epoch_, state_, transit_, box_};
+  UpdateForwarder forwarder_{epoch_, state_, transit_, box_, is_always_held};
 };
 
 TEST_F(UpdateForwarderTest, SendsTheFirstAtOnceAndGathersTheNext) {
@@ -49,7 +51,7 @@ class ForwarderOfOneSite : public PartTest {
     return sent;
   }
 
-  UpdateForwarder forwarder_{epoch_, state_, transit_, box_};
+  UpdateForwarder forwarder_{epoch_, state_, transit_, box_, is_always_held};
   std::uint64_t sessions_ = 0;
 };
 
