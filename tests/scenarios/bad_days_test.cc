@@ -33,10 +33,11 @@ class BadDay : public WorldCase, public testing::WithParamInterface<WideProtocol
   }
 
   // The result becomes true when the write is answered.
-  std::shared_ptr<bool> begin_write(SiteId site) {
+  std::shared_ptr<bool> begin_write(SiteId site, const std::string& value = "bad") {
     kv::Request request;
     kv::Command& command = *request.add_commands();
-    for (const char* word : {"SET", "day", "bad"}) command.add_args(word);
+    for (const char* word : {"SET", "day"}) command.add_args(word);
+    command.add_args(value);
     auto is_done = std::make_shared<bool>(false);
     world_->clients(site).submit(
         request.SerializeAsString(),
@@ -227,6 +228,15 @@ TEST_P(BadDay, ALinkIsBrokenInBothDirections) {
   block(0, 2);
   block(2, 0);
   expect_detour_and_better_leader();
+}
+
+// A large update extends the timers that repeat a message, here by over four seconds.
+TEST_P(BadDay, TheDetourCarriesWhatWasLostBeforeItOpened) {
+  const auto is_done = begin_write(0, std::string(600'000, 'x'));
+  world_->run_for(2s);
+  ASSERT_TRUE(*is_done);
+  block(0, 2);
+  EXPECT_LT(time_of_write(2), 3s);
 }
 
 TEST_P(BadDay, OneServerThatStillAnswersPreventsNoDetour) {

@@ -213,6 +213,22 @@ void Forwarder::repeat_ack(ServerId to, const LogicalMachine& machine, const Thr
   actions.sends.push_back({to, alone(*ack, *signature)});
 }
 
+void Forwarder::go_back(const Link& link, Outgoing& state) {
+  state.repeats_up_to = std::max(state.repeats_up_to, state.sent_up_to);
+  state.sent_up_to = link.acknowledged();
+  state.window_bytes = kMinWindowBytes;
+}
+
+void Forwarder::on_new_route(SiteId site, const Link& link) {
+  Outgoing& state = outgoing_[site];
+  state.ack_sent = 0;
+  if (!state.active || state.sent_up_to <= link.acknowledged()) return;
+  probe<"forwarder repeats its messages when a detour opens">();
+  go_back(link, state);
+  state.doubted_up_to = 0;
+  state.backoff.repeated();
+}
+
 void Forwarder::on_retransmit_timer(SiteId site, const LogicalMachine& machine,
                                     const ThresholdSign& signing, ForwarderActions& actions) {
   Outgoing& state = outgoing_[site];
@@ -223,9 +239,7 @@ void Forwarder::on_retransmit_timer(SiteId site, const LogicalMachine& machine,
   std::uint64_t resumes_after = 0;
   if (state.backoff.tick()) {
     if (link.acknowledged() >= state.doubted_up_to) resumes_after = state.sent_up_to;
-    state.repeats_up_to = std::max(state.repeats_up_to, state.sent_up_to);
-    state.sent_up_to = link.acknowledged();
-    state.window_bytes = kMinWindowBytes;
+    go_back(link, state);
   }
   pump(site, machine, signing, actions);
   if (state.sent_up_to < resumes_after) state.sent_up_to = state.doubted_up_to = resumes_after;

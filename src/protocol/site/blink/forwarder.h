@@ -61,6 +61,10 @@ class Forwarder {
   void repeat_ack(ServerId to, const LogicalMachine& machine, const ThresholdSign& signing,
                   ForwarderActions& actions);
 
+  // Messages take another route from now on, so those in flight are probably lost. The next `pump`
+  // repeats them, and the last acknowledgement.
+  void on_new_route(SiteId site, const Link& link);
+
   void on_retransmit_timer(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
                            ForwarderActions& actions);
   void on_ack_timer(ServerId to) { ack_repeated_.erase(to); }
@@ -104,6 +108,7 @@ class Forwarder {
     std::optional<OutMessage> kept_ack;
   };
 
+  static void go_back(const Link& link, Outgoing& state);
   void follow_acknowledgements(const Link& link, Outgoing& state) const;
   void follow_queue(SiteId site, const Link& link, Outgoing& state) const;
   bool follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const;

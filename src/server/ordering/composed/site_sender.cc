@@ -35,6 +35,11 @@ void SiteSender::set_paused(SiteId site, bool paused) {
   if (!paused) flush(site);
 }
 
+void SiteSender::on_detour(SiteId site) {
+  forwarder_.on_new_route(site, machine_.links().at(site));
+  flush(site);
+}
+
 void SiteSender::release_signatures() {
   const auto& ack = machine_.latest_ack();
   signing_.release_below(machine_.first_needed_batch(), ack ? ack->batch : 0);

@@ -21,6 +21,8 @@ class SiteSender {
   void flush_all();
   // A paused link carries only acknowledgements.
   void set_paused(SiteId site, bool paused);
+  // Repeats what is not acknowledged, because a detour to this site has opened.
+  void on_detour(SiteId site);
   // Forgets the signatures that no unacknowledged message needs.
   void release_signatures();
   void repeat_ack(ServerId to);

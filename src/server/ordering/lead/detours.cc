@@ -31,6 +31,17 @@ void Detours::copy_output(bool is_busy) {
   for (step::Outgoing& copy : copies) box_.output().sends.push_back(std::move(copy));
 }
 
+std::vector<SiteId> Detours::take_opened() {
+  opened_ &= echoes_.silent_sites();
+  std::vector<SiteId> sites;
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    if (has_site(opened_, site) || !relay_to(site)) continue;
+    opened_ |= 1U << site;
+    sites.push_back(site);
+  }
+  return sites;
+}
+
 std::optional<step::Outgoing> Detours::copy_of(const step::Outgoing& message, ServerId to) {
   const auto relay = relay_to(to.site);
   const std::size_t bytes = kAroundDetour + message.body.size() +

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "server/ordering/lead/conditions.h"
 #include "server/ordering/pace/site_echoes.h"
@@ -23,6 +25,8 @@ class Detours {
   // Adds the copies to the step's output, from which nothing may be withheld afterwards. A server
   // that is not busy leaves out its periodic reports, so that an idle cluster comes to rest.
   void copy_output(bool is_busy);
+  // Returns the sites that a detour now reaches, each once for as long as it stays silent.
+  std::vector<SiteId> take_opened();
   void pass_on(ServerId from, const verify::DetourAsked& in);
   // Returns whether the receiver is to take this message as if its origin had brought it.
   bool accepts(const verify::Detoured& in);
@@ -38,6 +42,8 @@ class Detours {
   SiteEchoes& echoes_;
   const Conditions& conditions_;
   step::Outbox& box_;
+  std::uint32_t opened_ =
+      0;  // The silent sites that take_opened has returned, with a bit for each.
   // The copies of this origin have used their share of the link to that site until then.
   std::map<std::pair<ServerId, SiteId>, Duration> used_until_;
 };
