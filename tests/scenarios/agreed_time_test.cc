@@ -101,6 +101,19 @@ TEST_P(AgreedTime, ReportsAloneCountAsProgress) {
   EXPECT_EQ(status({0, 0}).local_view() + status({0, 0}).wide_view(), 0U);
 }
 
+TEST_P(AgreedTime, ReportsDoNotPileUpWhileNothingIsOrdered) {
+  start();
+  lateness("first");
+  set_key("second", 3s);
+  const std::uint64_t before = world_->checker().clock_reports();
+  for (SiteId site = 0; site < config_.sites.size(); ++site) world_->inject(CutSite{site, true});
+  world_->run_for(12s);
+  world_->heal();
+  ASSERT_TRUE(world_->settle(60s));
+  world_->run_for(10s);
+  EXPECT_LE(world_->checker().clock_reports() - before, 2 * world_->machines().size());
+}
+
 TEST_P(AgreedTime, GoesOnAfterTheLossOfAnySite) {
   for (SiteId site = 0; site < GetParam().config.sites.size(); site += 2) {
     start();

@@ -84,17 +84,29 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
   return *next + (is_relied_on ? 0 : kPatienceMs);
 }
 
+// A report that is overdue is repeated, because further ones would only lengthen a slow cluster's
+// queues.
+std::uint64_t ClockReporter::next_session() const {
+  const bool is_overdue = session_ != 0 && since_report_ >= kPatience &&
+                          !execution_.settled({key_, session_, timestamps_.at(session_ - 1)});
+  if (is_overdue) {
+    probe<"overdue clock report repeated">();
+    return session_;
+  }
+  const std::uint64_t sessions =
+      std::min(wire::kClockSessions, execution_.sessions().table().limits().sessions);
+  return 1 + session_ % sessions;
+}
+
 // While its last report in a session is not executed, the next one has the same timestamp, and so
 // takes its place if it was lost.
 std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
-  const std::uint64_t sessions =
-      std::min(wire::kClockSessions, execution_.sessions().table().limits().sessions);
-  const std::uint64_t session = 1 + reports_ % sessions;
+  const std::uint64_t session = next_session();
   const auto* known = execution_.sessions().table().find(key_, session);
   const std::uint64_t timestamp = known == nullptr ? 1 : known->timestamp + 1;
   const bool is_repeat = std::exchange(timestamps_.at(session - 1), timestamp) == timestamp;
   if (is_repeat && since_report_ < kPatience) return std::nullopt;
-  ++reports_;
+  session_ = session;
   reported_ = clock;
   since_report_ = 0ms;
   box_.count(state::counters::kClockReports);

@@ -38,6 +38,7 @@ class ClockReporter {
   std::optional<UnixMs> due_at(UnixMs clock) const;
   UnixMs lag_at(UnixMs clock) const;
   bool may_have_work() const;
+  std::uint64_t next_session() const;
   std::optional<verify::CheckedUpdate> report(UnixMs clock);
   void wait(Duration time);
 
@@ -48,7 +49,7 @@ class ClockReporter {
   step::Outbox& box_;
   step::Timer timer_;
   std::array<std::uint64_t, wire::kClockSessions> timestamps_{};  // last used in each session
-  std::uint64_t reports_ = 0;
+  std::uint64_t session_ = 0;  // of the last report, or 0 before the first
   UnixMs reported_ = 0;
   UnixMs lag_ms_ = 0;
   UnixMs busy_since_ = 0;  // the clock when it last began to have work, or 0 while it has none
