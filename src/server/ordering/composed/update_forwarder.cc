@@ -33,12 +33,11 @@ std::optional<verify::CheckedUpdate> queued_update(const Bytes& encoded) {
 }
 
 UpdateForwarder::UpdateForwarder(const EpochConfig& epoch, const step::OrderState& order,
-                                 const Transit& transit, step::Outbox& box, Filter is_held)
+                                 const Transit& transit, step::Outbox& box)
     : epoch_(epoch),
       order_(order),
       transit_(transit),
       box_(box),
-      is_held_(std::move(is_held)),
       gather_timer_(step::TimerClass::kForward, box),
       late_timer_(step::TimerClass::kLate, box) {}
 
@@ -149,6 +148,9 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::on_late_timer(Leaders leader
   std::vector<site::UpdateKey> ended;
   for (auto& [key, one] : kept_) {
     one.age += tick;
+    // If it was ordered before its turn, no site holds it any more, and it starts no timer.
+    const bool is_due = order_.due(key);
+    if (std::exchange(one.out_of_turn, !is_due) && is_due) one.late = false;
     if (order_.settled(key) || one.age > kForgetAfter * late_after(one, extra_delay)) {
       ended.push_back(key);
     }
@@ -168,7 +170,7 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
     if (!one.late) continue;
     ++already_late;
     late_clients.insert(key.client);
-    is_work_expected = is_work_expected || (is_awaited(key, one) && is_held_(key));
+    is_work_expected = is_work_expected || is_awaited(key, one);
   }
   std::vector<verify::CheckedUpdate> late;
   for (auto& [key, one] : kept_) {
@@ -230,8 +232,8 @@ std::optional<verify::CheckedUpdate> UpdateForwarder::mark_newest_late(const Fil
   for (auto& [key, one] : kept_) {
     const bool is_newer = newest == nullptr || one.since > newest->since;
     if ((!is_newer && !one.late) || !is_timed(key) || !can_be_timed(key, one)) continue;
-    if (one.late && is_held_(key)) return std::nullopt;
-    if (!one.late) newest = &one;
+    if (one.late) return std::nullopt;
+    newest = &one;
   }
   if (newest == nullptr) return std::nullopt;
   newest->late = true;
@@ -247,7 +249,7 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::take_all() {
 }
 
 void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
-                             const Filter& is_ordered_here) {
+                             const std::function<bool(const site::UpdateKey&)>& is_ordered_here) {
   for (Bytes& update : handed_over) gathered_.push_back(std::move(update));
   for (auto& [key, one] : kept_) {
     // A lead that is moved can change before the client has asked a second server.

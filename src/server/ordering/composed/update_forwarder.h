@@ -27,7 +27,6 @@ class UpdateForwarder {
     SiteId site = 0;
     ServerIndex local = 0;
   };
-  using Filter = std::function<bool(const site::UpdateKey&)>;
   // A client may hold no more than it leaves free to the next one.
   static constexpr std::size_t kMaxBytes = 64 << 20;
   static constexpr std::size_t kMaxBytesOfClient = 5 << 20;  // for each wire::window_scale
@@ -38,9 +37,8 @@ class UpdateForwarder {
   static constexpr std::size_t kMostAtOnce = 4;
 
   // All references outlive this object.
-  // `is_held` says whether an update is in this server's queue or in its site's machine.
   UpdateForwarder(const EpochConfig& epoch, const step::OrderState& order, const Transit& transit,
-                  step::Outbox& box, Filter is_held);
+                  step::Outbox& box);
 
   // Sends the first updates at once, and gathers those that follow shortly after.
   void forward(const verify::CheckedUpdate& update, Leaders leaders);
@@ -56,10 +54,11 @@ class UpdateForwarder {
 
   // --- For LeaderSitePace, whose filter says which updates it times. Large ones are left out.
 
+  using Filter = std::function<bool(const site::UpdateKey&)>;
   // Returns whether an update was forwarded before this time and is not executed. Its receiver may
   // be at fault, so the update is sent once more, to the next one.
   bool reroute_overdue(Duration before, Leaders leaders, const Filter& is_timed);
-  // Marks the newest update as late and returns it, unless the site holds a late one already.
+  // Marks the newest update as late and returns it, unless one is late already.
   std::optional<verify::CheckedUpdate> mark_newest_late(const Filter& is_timed);
 
   // --- When the leader site changes:
@@ -69,7 +68,8 @@ class UpdateForwarder {
   // This site led until now, and held this update.
   void adopt(const verify::CheckedUpdate& update) { (void)keep(update); }
   // Sends `handed_over`, and this server's part of the kept updates, to the new leader site.
-  void resend(std::vector<Bytes> handed_over, Leaders leaders, const Filter& is_ordered_here);
+  void resend(std::vector<Bytes> handed_over, Leaders leaders,
+              const std::function<bool(const site::UpdateKey&)>& is_ordered_here);
 
   bool empty() const { return kept_.empty(); }
   bool knows(const site::UpdateKey& key) const { return kept_.contains(key); }
@@ -86,6 +86,7 @@ class UpdateForwarder {
     Duration age{0};
     bool late = false;
     bool rerouted = false;
+    bool out_of_turn = false;  // at the last tick
   };
 
   bool keep(const verify::CheckedUpdate& update);  // false if its client has too many
@@ -103,8 +104,6 @@ class UpdateForwarder {
   const step::OrderState& order_;
   const Transit& transit_;
   step::Outbox& box_;
-  // A late update starts no timer after it was ordered out of turn, although it is still kept here.
-  Filter is_held_;
   std::vector<Bytes> gathered_;
   step::Timer gather_timer_;
   std::size_t in_period_ = 0;  // updates since that timer last fired

@@ -6,8 +6,6 @@
 namespace steward::ordering {
 namespace {
 
-bool is_always_held(const site::UpdateKey& /*key*/) { return true; }
-
 class UpdateForwarderTest : public PartTest {
  protected:
   static constexpr UpdateForwarder::Leaders kSite0{0, 0};
@@ -23,7 +21,7 @@ class UpdateForwarderTest : public PartTest {
   }
   ServerId receiver() { return take_sent(wire::KIND_FORWARD).at(0).to.at(0); }
 
-  UpdateForwarder forwarder_{epoch_, state_, transit_, box_, is_always_held};
+  UpdateForwarder forwarder_{epoch_, state_, transit_, box_};
 };
 
 TEST_F(UpdateForwarderTest, SendsTheFirstAtOnceAndGathersTheNext) {
@@ -51,7 +49,7 @@ class ForwarderOfOneSite : public PartTest {
     return sent;
   }
 
-  UpdateForwarder forwarder_{epoch_, state_, transit_, box_, is_always_held};
+  UpdateForwarder forwarder_{epoch_, state_, transit_, box_};
   std::uint64_t sessions_ = 0;
 };
 
@@ -115,6 +113,16 @@ TEST_F(UpdateForwarderTest, SlowLinksPostponeAllButOneLateUpdateOfAStall) {
   EXPECT_EQ(late_in(20), 0U);
   forwarder_.forget(key_of(update(1)));
   EXPECT_EQ(late_in(1), 1U);
+}
+
+TEST_F(UpdateForwarderTest, AnUpdateThatWasLateOutOfTurnIsLateOnceMoreInItsTurn) {
+  state_.out_of_turn.insert(key_of(update(1)));
+  forwarder_.forward(update(1), kSite0);
+  EXPECT_EQ(wait_for_t0().size(), 1U);
+  EXPECT_TRUE(forwarder_.on_late_timer(kSite0, 0ms).empty());
+  state_.out_of_turn.clear();
+  EXPECT_EQ(forwarder_.on_late_timer(kSite0, 60s).size(), 1U);
+  for (int i = 0; i < 8; ++i) EXPECT_TRUE(forwarder_.on_late_timer(kSite0, 0ms).empty());
 }
 
 TEST_F(UpdateForwarderTest, BoundsAClientUntilItsUpdatesAreExecuted) {

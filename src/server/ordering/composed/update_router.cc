@@ -19,9 +19,7 @@ UpdateRouter::UpdateRouter(const EpochConfig& epoch, const site::LogicalMachine&
       queue_(queue),
       transit_(transit),
       box_(box),
-      forwarder_(epoch, order, transit, box, [&machine, &queue](const site::UpdateKey& key) {
-        return machine.pending_updates().knows(key) || queue.knows(key);
-      }) {}
+      forwarder_(epoch, order, transit, box) {}
 
 UpdateRouter::Place UpdateRouter::where(const site::UpdateKey& key) const {
   if (machine_.pending_updates().knows(key)) return Place::kInMachine;

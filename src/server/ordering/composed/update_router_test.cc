@@ -49,43 +49,6 @@ TEST_F(RouterOfAnotherSite, OrdersAnUpdateOnlyWhenItIsLate) {
   EXPECT_EQ(take_sent(wire::KIND_FORWARD).at(0).to, (std::vector<ServerId>{{1, 0}}));
 }
 
-TEST_F(RouterOfAnotherSite, ALateUpdateThatTheSiteNoLongerHoldsDoesNotHideAStall) {
-  const auto wait_for_t0 = [this] {
-    for (int i = 0; i < 4; ++i) router_.on_late_timer(0, 60s);
-  };
-  router_.on_client_update(update(1), 0);
-  wait_for_t0();
-  router_.on_client_update(update(2), 0);
-  wait_for_t0();
-  EXPECT_EQ(place_of(2), Place::kForwarded);
-  execute({site::testing::event_of_update(update(1).encoded)});
-  router_.forget_settled();
-  wait_for_t0();
-  EXPECT_EQ(place_of(1), Place::kInMachine);
-  EXPECT_EQ(place_of(2), Place::kForwarded);
-
-  state_.application.expire(key_of(update(1)));
-  wait_for_t0();
-  ASSERT_EQ(place_of(2), Place::kQueued);
-  queue_.forget_update(key_of(update(2)));  // The same follows from ordering it out of turn.
-  router_.on_client_update(update(3), 0);
-  wait_for_t0();
-  EXPECT_EQ(place_of(3), Place::kQueued);
-}
-
-TEST_F(RouterOfAnotherSite, ALateUpdateThatTheSiteNoLongerHoldsDoesNotHideASlowLeaderSite) {
-  const auto declare = [this] { router_.declare_newest_late(0, [](const auto&) { return true; }); };
-  router_.on_client_update(update(1), 0);
-  declare();
-  ASSERT_EQ(place_of(1), Place::kQueued);
-  router_.on_client_update(update(2), 0);
-  declare();
-  EXPECT_EQ(place_of(2), Place::kForwarded);
-  queue_.forget_update(key_of(update(1)));
-  declare();
-  EXPECT_EQ(place_of(2), Place::kQueued);
-}
-
 TEST_F(RouterOfAnotherSite, TakesNoUpdateOfAThirdSite) {
   router_.on_forwarded({2, 1}, {{update(1)}}, 0);
   EXPECT_EQ(place_of(1), Place::kNowhere);

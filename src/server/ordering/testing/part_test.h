@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -17,7 +18,8 @@
 
 namespace steward::ordering {
 
-// Records what an ordering asks of it. Every update is due until it has been executed.
+// Records what an ordering asks of it. An update is due until it has been executed, unless it is
+// in `out_of_turn`.
 class FakeState : public step::OrderState,
                   public step::Replies,
                   public step::Checkpoints,
@@ -34,7 +36,9 @@ class FakeState : public step::OrderState,
   }
   Rules rules() const override { return application.rules(); }
   bool settled(const site::UpdateKey& key) const override { return application.settled(key); }
-  bool due(const site::UpdateKey& key) const override { return !settled(key); }
+  bool due(const site::UpdateKey& key) const override {
+    return !settled(key) && !out_of_turn.contains(key);
+  }
   bool has_reply(const site::UpdateKey& key, BytesView /*origin*/) const override {
     return settled(key);
   }
@@ -73,6 +77,7 @@ class FakeState : public step::OrderState,
   bool is_disputed() const override { return disputed; }
 
   site::testing::RecordingApplication application;
+  std::set<site::UpdateKey> out_of_turn;
   std::vector<Sequence> checkpoints;
   std::vector<Sequence> fetches;
   std::vector<ServerId> wide_sources;
