@@ -239,6 +239,15 @@ TEST_P(BadDay, TheDetourCarriesWhatWasLostBeforeItOpened) {
   EXPECT_LT(time_of_write(2), 3s);
 }
 
+TEST_P(BadDay, TheDetourCarriesALargeMessageThatSeemedToBeInFlight) {
+  block(0, 2);
+  begin_write(2);
+  world_->run_for(800ms);
+  begin_write(0, std::string(1'000'000, 'x'));
+  world_->run_for(200ms);
+  EXPECT_LT(time_of_write(2), 3s);
+}
+
 TEST_P(BadDay, OneServerThatStillAnswersPreventsNoDetour) {
   world_->inject(Block{{{0, 0}, {0, 1}, {0, 2}}, {{2, 0}, {2, 1}, {2, 2}, {2, 3}}, true});
   slowest_write_in(4s);

@@ -43,6 +43,11 @@ void Transit::on_timer() {
   std::erase_if(arrives_, [this](const auto& entry) { return entry.second < now_; });
 }
 
+void Transit::forget_messages_to(SiteId site) {
+  std::erase_if(arrives_, [site](const auto& entry) { return entry.first.first.site == site; });
+  std::erase_if(all_arrived_, [site](const auto& entry) { return entry.first.site == site; });
+}
+
 void Transit::drop_copies(step::Outgoing& outgoing) {
   const wire::Batch* batch = outgoing.attachment.get();
   const std::size_t bytes = outgoing.body.size() + (batch ? batch->encoded.size() : 0);

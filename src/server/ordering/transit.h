@@ -27,6 +27,8 @@ class Transit {
   // Last, with what a step has to say.
   void finish(step::Output& output);
   void on_timer();
+  // What was sent to this site is lost, so copies of it may follow at once.
+  void forget_messages_to(SiteId site);
 
   // This batch has just been committed, so it is on its way from the leader to all.
   void committed(const wire::Batch& batch);

@@ -411,7 +411,10 @@ void ComposedOrdering::follow_lead() {
   shared_.lead.follow({state_.order.rules(), agreement_.progress().installed,
                        machine_.wide().installed, machine_.wide().committed, voting(), keeps_up,
                        !machine_.pending_updates().empty()});
-  for (const SiteId site : shared_.detours.take_opened()) sender_.on_detour(site);
+  for (const SiteId site : shared_.detours.take_opened()) {
+    transit_.forget_messages_to(site);
+    sender_.on_detour(site);
+  }
 }
 
 // LeaderPace complains of a convict whose view is installed.
