@@ -347,6 +347,14 @@ TEST_F(IdleAmnesia, AServerOfAFlatClusterIsReadmittedBeforeItsFirstCheckpoint) {
   finish();
 }
 
+TEST_F(IdleAmnesia, AStewardServerIsReadmittedWithTheSmallestWindow) {
+  ClusterConfig config = test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward);
+  config.ordering.wide_window = 1;
+  make_idle(config);
+  wipe_and_come_back({1, 3});
+  finish();
+}
+
 TEST_F(IdleAmnesia, TheLeaderIsReadmitted) {
   readmitted_and_needed(test_cluster(3, 4), {0, 0}, {0, 2});
 }

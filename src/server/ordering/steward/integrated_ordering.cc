@@ -5,6 +5,7 @@
 
 #include "common/overloaded.h"
 #include "common/probe.h"
+#include "protocol/steward/context.h"
 #include "protocol/steward/time_outs.h"
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
@@ -16,9 +17,10 @@
 namespace steward::ordering {
 namespace {
 
-// How far above the executed sequence number a server may ask the sites to go.
+// How far above the executed sequence number a server may ask the sites to go. A recovering server
+// asks for its whole reach, which is five windows and the slack (promise_guard.cc).
 Sequence furthest_awaited(const ClusterConfig& config) {
-  return 8 * Sequence{config.ordering.wide_window};
+  return 8 * Sequence{config.ordering.wide_window} + hierarchy::kWindowSlack;
 }
 
 EmptyBatches::Options global_empty_batches(const ClusterConfig& config) {
