@@ -126,6 +126,13 @@ class BadDay : public WorldCase, public testing::WithParamInterface<WideProtocol
     }
   }
 
+  // The timers that repeat a message then run over four seconds longer.
+  void extend_timers_by_large_write() {
+    const auto is_done = begin_write(0, std::string(600'000, 'x'));
+    world_->run_for(2s);
+    ASSERT_TRUE(*is_done);
+  }
+
   void expect_detour_and_better_leader() {
     EXPECT_LT(slowest_write_in(3s), 3500ms);
     EXPECT_EQ(status({1, 0}).wide_view(), 0U);
@@ -230,21 +237,19 @@ TEST_P(BadDay, ALinkIsBrokenInBothDirections) {
   expect_detour_and_better_leader();
 }
 
-// A large update extends the timers that repeat a message, here by over four seconds.
 TEST_P(BadDay, TheDetourCarriesWhatWasLostBeforeItOpened) {
-  const auto is_done = begin_write(0, std::string(600'000, 'x'));
-  world_->run_for(2s);
-  ASSERT_TRUE(*is_done);
+  extend_timers_by_large_write();
   block(0, 2);
   EXPECT_LT(time_of_write(2), 3s);
 }
 
 TEST_P(BadDay, TheDetourCarriesALargeMessageThatSeemedToBeInFlight) {
+  extend_timers_by_large_write();
   block(0, 2);
   begin_write(2);
   world_->run_for(800ms);
-  begin_write(0, std::string(1'000'000, 'x'));
-  world_->run_for(200ms);
+  begin_write(0, std::string(1'000'000, 'y'));
+  world_->run_for(100ms);
   EXPECT_LT(time_of_write(2), 3s);
 }
 
