@@ -108,7 +108,10 @@ bool EpochDriver::quorum_holds(const epochs::Epoch& epoch, SiteId site, Sequence
 }
 
 Machine* EpochDriver::receiver_of(ServerId from, ServerId to, const Bytes& frame) {
-  if (cluster_.chain().current().number == 0) return &cluster_.machine(to);
+  if (cluster_.chain().current().number == 0) {
+    // A claim for a body also goes to an invited server, which has no seat yet.
+    return cluster_.machines().contains(to) ? &cluster_.machine(to) : nullptr;
+  }
   wire::Envelope envelope;
   envelope.ParseFromString(frame);
   const epochs::Epoch* epoch = &cluster_.chain().current();
