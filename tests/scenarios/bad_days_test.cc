@@ -243,7 +243,12 @@ TEST_P(BadDay, TheDetourCarriesWhatWasLostBeforeItOpened) {
   EXPECT_LT(time_of_write(2), 3s);
 }
 
-TEST_P(BadDay, TheDetourCarriesALargeMessageThatSeemedToBeInFlight) {
+// The Steward protocol repeats no ordered batch, and a site waits before it asks for a large one.
+class BadDayOfALink : public BadDay {};
+
+INSTANTIATE_TEST_SUITE_P(Composable, BadDayOfALink, testing::Values(WideProtocol::kPaxos));
+
+TEST_P(BadDayOfALink, TheDetourCarriesALargeMessageThatSeemedToBeInFlight) {
   extend_timers_by_large_write();
   block(0, 2);
   begin_write(2);

@@ -24,6 +24,7 @@ set(ci_scenarios
   Architectures/BadDay.ARolling*
   Architectures/BadDay.The*
   Architectures/BadDay.EarlierFailovers*
+  Composable/BadDayOfALink.*
   BadCarriers.ThatStopAreReplacedWithinTheBound
   BoundedEffects.ALeaderThatPadsOrRepeatsIsReplaced
   BulkAlone.ASlowLinkBetweenSitesGivesItsLeaderTime
