@@ -39,6 +39,7 @@ constexpr std::size_t kUpdatesInMean = 4;
 constexpr std::uint32_t kMostStreams = 7;
 constexpr Duration kOldDebtsShowWithin = 4s;  // A question about a link covers so much of the past.
 constexpr Duration kDebtsAreWatchedFor = 1s;
+constexpr Duration kRecoveryIsAwaitedFor = 30s;
 constexpr std::uint32_t kSlowDiskTimes = 1024;
 constexpr std::uint32_t kSlowMachineTimes = 256;
 
@@ -175,8 +176,20 @@ void wait_for_old_debts(World& world) {
   world.run_for(kOldDebtsShowWithin);
 }
 
+// A server that has lost its state learns of each batch late, so it is a slow forwarder or peer.
+void wait_for_recovering_servers(World& world) {
+  const auto is_recovering = [](const auto& entry) {
+    return entry.second->running() && !entry.second->server().status().silent().empty();
+  };
+  const Duration end = world.now() + kRecoveryIsAwaitedFor;
+  while (std::ranges::any_of(world.machines(), is_recovering) && world.now() < end) {
+    world.run_for(kPaceStep);
+  }
+}
+
 // A debt from the time of the faults may still cost a holder its role, so this looks at the growth.
 void demand_no_new_debt(World& world) {
+  wait_for_recovering_servers(world);
   wait_for_old_debts(world);
   const Debts before = debts_in(world);
   world.run_for(kDebtsAreWatchedFor);
