@@ -109,6 +109,18 @@ TEST(JointChange, AgreementOutlastsProgressAndASnapshot) {
   EXPECT_EQ(peer.view(), 1U);
 }
 
+TEST(JointChange, AServersAgreementIsDurableBeforeItIsSent) {
+  JointPeer peer(Protocol::kPbft);
+  EXPECT_FALSE(peer.time_out().sends.back().promise);
+  EXPECT_TRUE(peer.hear_suspicion(0).sends.back().promise);
+  EXPECT_EQ(agreed_in(peer.restart(true)), 1U);
+  peer.core().set_rules(Rules::newest());
+  peer.hear_agreement(0);
+  peer.hear_agreement(1);
+  EXPECT_EQ(peer.view(), 1U);
+  EXPECT_EQ(peer.restart().sends.front().body.status().agreed_view(), 0U);
+}
+
 TEST(JointChange, APeerThatHasMissedViewsJoinsInOneStep) {
   JointPeer peer(Protocol::kPbft);
   peer.hear_suspicion(0, 40);

@@ -31,7 +31,9 @@ std::unique_ptr<NormalCase> LeaderCore::make_normal_case() {
 
 Status LeaderCore::load(std::span<const Record> records) {
   if (Status status = log_.load(records); !status) return status;
-  return view_.load();
+  if (Status status = view_.load(); !status) return status;
+  suspicion_.load();
+  return {};
 }
 
 void LeaderCore::start(Actions& actions) {
@@ -77,6 +79,7 @@ void LeaderCore::finish_step(Actions& actions) {
     view_changer_.carry_out(suspicion_.judge_lateness(), actions);
     view_changer_.carry_out(suspicion_.review(), actions);
     view_changer_.follow_others(actions);
+    if (suspicion_.is_agreement_binding()) log_.record_agreement(suspicion_.agreed_view(), actions);
     view_changer_.make_new_view(actions);
     normal_case_->propose_bound(actions);
     suspicion_.rearm(actions);

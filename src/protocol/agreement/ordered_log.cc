@@ -156,6 +156,10 @@ Status OrderedLog::load_record(const Record& record, Loaded& loaded) {
     if (!view_change_record_.emplace().ParseFromString(record.data)) {
       return corrupt("a view change cannot be read");
     }
+  } else if (record.kind == kAgreedRecord) {
+    wire::ViewRecord agreed;
+    if (!agreed.ParseFromString(record.data)) return corrupt("an agreed view cannot be read");
+    agreed_view_ = agreed.view();
   } else if (record.kind == kStableRecord) {
     if (!stable_.ParseFromString(record.data)) return corrupt("the checkpoint cannot be read");
   } else if (record.kind == kCheckpointRecord) {
@@ -221,6 +225,14 @@ void OrderedLog::record_view(wire::ViewRecord record, Actions& actions) {
 void OrderedLog::record_view_change(wire::ViewChangeRecord record, Actions& actions) {
   actions.appends.push_back({{0, kViewChangeRecord, record.SerializeAsString()}, false});
   view_change_record_ = std::move(record);
+}
+
+void OrderedLog::record_agreement(View view, Actions& actions) {
+  if (view <= agreed_view_) return;
+  agreed_view_ = view;
+  wire::ViewRecord record;
+  record.set_view(view);
+  actions.appends.push_back({{0, kAgreedRecord, record.SerializeAsString()}, false});
 }
 
 void OrderedLog::drop_votes() {

@@ -30,7 +30,8 @@ enum RecordKind : std::uint8_t {
   kCheckpointRecord = 7,  // StableCheckpoint without proofs: this peer's own checkpoint
   kViewChangeRecord = 8,  // sequence 0: ViewChangeRecord, this peer's last
   kPreparedBatchRecord =
-      9,  // ProposedRecord: what is prepared, where the vote is for another batch
+      9,               // ProposedRecord: what is prepared, where the vote is for another batch
+  kAgreedRecord = 10,  // sequence 0: ViewRecord without proofs, the view that this peer agrees to
 };
 
 class OrderedLog {
@@ -58,12 +59,15 @@ class OrderedLog {
   const std::optional<wire::ViewChangeRecord>& view_change_record() const {
     return view_change_record_;
   }
+  View agreed_view() const { return agreed_view_; }
 
   Slot* find(Sequence n);
   Slot& at(Sequence n);  // made when new; n is in the window
 
   void record_view(wire::ViewRecord record, Actions& actions);
   void record_view_change(wire::ViewChangeRecord record, Actions& actions);
+  // It records nothing unless `view` is above agreed_view().
+  void record_agreement(View view, Actions& actions);
   void restore_view_change(wire::ViewChangeRecord record) {
     view_change_record_ = std::move(record);
   }
@@ -102,6 +106,7 @@ class OrderedLog {
   Options options_;
   std::optional<wire::ViewRecord> view_record_;
   std::optional<wire::ViewChangeRecord> view_change_record_;
+  View agreed_view_ = 0;  // Only servers record it, so it is no part of a saved core.
   wire::StableCheckpoint stable_;
   std::map<Sequence, wire::StableCheckpoint> former_;  // as far as the tail; far away and certified
   Sequence committed_ = 0;

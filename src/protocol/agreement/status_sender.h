@@ -32,10 +32,10 @@ class StatusSender {
         rejections_(rejections) {}
 
   void send(PeerId peer, Actions& actions) const {
-    actions.sends.push_back({peer, body(), nullptr, false});
+    actions.sends.push_back({peer, body(), nullptr, suspicion_.is_agreement_binding()});
   }
   void broadcast(Actions& actions) const {
-    actions.sends.push_back({std::nullopt, body(), nullptr, false});
+    actions.sends.push_back({std::nullopt, body(), nullptr, suspicion_.is_agreement_binding()});
   }
 
   // This returns true if `n` is inside the window. Otherwise it counts the message as dropped.

@@ -19,6 +19,12 @@ bool may_be_skipped_to(View view, const Options& options, const OrderedLog& log)
 
 }  // namespace
 
+void Suspicion::load() {
+  if (log_.agreed_view() <= view_.number()) return;
+  probe<"restarted server still agrees to leave its view">();
+  agreed_[options_.self] = log_.agreed_view();
+}
+
 void Suspicion::set_rules(Rules rules) {
   leaves_jointly_ = rules.has(Feature::kJointViewChanges);
   watch_.end_back_offs(rules.has(Feature::kEndingBackOffs));
@@ -50,6 +56,13 @@ bool Suspicion::is_any_suspecting() const {
 View Suspicion::agreed_view() const {
   const auto own = agreed_.find(options_.self);
   return own == agreed_.end() ? 0 : own->second;
+}
+
+// A site keeps its agreement in the snapshot of its machine. The promises of a server that may not
+// vote are withheld, but it needs its Status to catch up.
+bool Suspicion::is_agreement_binding() const {
+  return agreed_view() > 0 && options_.quorums.byzantine && !options_.asks_first &&
+         incarnations_.voting();
 }
 
 // A site drops what it hears while it fetches a state, and sites do not speak unasked.

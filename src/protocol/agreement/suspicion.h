@@ -51,12 +51,16 @@ class Suspicion {
   ProgressWatch::Waiting waiting() const;
   // This peer agrees to leave all views below this one. It is 0 if the peer agrees to nothing.
   View agreed_view() const;
+  // This returns true if agreed_view() must be durable before a Status names it. Another PBFT
+  // server may leave its view on that word, and could not bring the others along alone.
+  bool is_agreement_binding() const;
   View next_view() const;
   // This returns false if the view changes of other peers are no reason to leave the view yet.
   bool follows_others() const;
   // This returns true if the sender may have missed what this peer thinks of the leader.
   bool is_news_to(const wire::Status& status) const;
 
+  void load();  // It takes the agreement from the log, after the view has been loaded.
   void set_rules(Rules rules);
   void expect_work(bool expected) { expects_work_ = expected; }
   void leave_speed_to_host() { watch_.leave_speed_to_host(); }
