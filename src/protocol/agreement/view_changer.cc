@@ -157,13 +157,8 @@ void ViewChanger::on_status(const Message& message, Actions& actions) {
   const wire::Status& status = message.body.status();
   if (status.changing()) status_.note_claim(peer, status.view());
   if (!incarnations_.voting()) return;
+  if (!view_.installed()) return show_view_change(message, actions);
   const View view = view_.number();
-  if (!view_.installed()) {
-    const bool holds_ours = options_.self < 64 && (status.view_changes() >> options_.self & 1) != 0;
-    if (!message.answerable || holds_ours || status.view() > view) return;
-    actions.sends.push_back({peer, body_of(log_.view_change_record()->own()), nullptr, true});
-    return;
-  }
   const bool lacks_view = status.view() < view || (status.view() == view && status.changing());
   // The site may have dropped the proof of this view, and the next repetition can be far away.
   const bool has_missed = options_.reliable && suspicion_.is_news_to(status);
@@ -179,6 +174,13 @@ void ViewChanger::on_status(const Message& message, Actions& actions) {
   const std::uint32_t ticks = is_put_off && has_missed ? 1 : kTicksBetweenProofs;
   shown_.emplace(peer, ticks | (is_put_off ? kHasAskedAgain : 0));
   if (message.answerable) show_installed(peer, actions);
+}
+
+void ViewChanger::show_view_change(const Message& message, Actions& actions) const {
+  const wire::Status& status = message.body.status();
+  const bool holds_ours = options_.self < 64 && (status.view_changes() >> options_.self & 1) != 0;
+  if (!message.answerable || holds_ours || status.view() > view_.number()) return;
+  actions.sends.push_back({message.from, body_of(log_.view_change_record()->own()), nullptr, true});
 }
 
 void ViewChanger::show_installed(PeerId peer, Actions& actions) const {

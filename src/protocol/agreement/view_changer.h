@@ -77,6 +77,7 @@ class ViewChanger {
   HeldNewView choose_view_changes(bool from_all, Actions& actions);
   void install_highest_complete(Actions& actions);
   void install(HeldNewView new_view, Actions& actions);
+  void show_view_change(const Message& message, Actions& actions) const;  // It answers a Status.
   void show_installed(PeerId peer, Actions& actions) const;
 
   const Options& options_;
