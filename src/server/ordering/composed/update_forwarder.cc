@@ -114,8 +114,9 @@ bool UpdateForwarder::keep(const verify::CheckedUpdate& update) {
   std::size_t& of_client = bytes_by_client_[update.client];
   const std::size_t most = wire::window_scale(epoch_.cluster) * kMaxBytesOfClient;
   if (of_client + room > std::min(most, kMaxBytes - bytes_)) return false;
-  if (!kept_.emplace(key_of(update), Kept{update, shift_of(update.client), box_.now()}).second)
-    return true;
+  Kept one{update, shift_of(update.client), box_.now()};
+  one.out_of_turn = !order_.due(key_of(update));
+  if (!kept_.emplace(key_of(update), std::move(one)).second) return true;
   of_client += room;
   bytes_ += room;
   late_timer_.start(epoch_.cluster.timeouts.client_retry / kTicksInT0);
@@ -180,7 +181,9 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
     if (order_.settled(key)) continue;
     if (one.age - one.sent >= limit) avoid_receiver_of(one);
     const bool is_first_of_client = late_clients.insert(key.client).second;
-    if (one.late || (already_late + late.size() >= kMaxLate && !is_first_of_client)) continue;
+    const bool has_place = already_late + late.size() < kMaxLate || is_first_of_client ||
+                           (!is_work_expected && is_awaited(key, one));
+    if (one.late || !has_place) continue;
     if (is_early) probe<"update is late before the delay of slow links has passed">();
     one.late = is_work_expected = true;
     late.push_back(one.update);

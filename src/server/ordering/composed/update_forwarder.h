@@ -31,7 +31,8 @@ class UpdateForwarder {
   static constexpr std::size_t kMaxBytes = 64 << 20;
   static constexpr std::size_t kMaxBytesOfClient = 5 << 20;  // for each wire::window_scale
   // So many late updates make all sites expect work, and do not burden a slow cluster. Each client
-  // can have one more, so that no client takes all of these places.
+  // can have one more, so that no client takes all of these places. So can the first for which a
+  // client waits, because the others may have been ordered in vain.
   static constexpr std::size_t kMaxLate = 64;
   // A cluster of one site gathers updates only while more than these come in kGatherUpdatesFor.
   static constexpr std::size_t kMostAtOnce = 4;
@@ -86,7 +87,7 @@ class UpdateForwarder {
     Duration age{0};
     bool late = false;
     bool rerouted = false;
-    bool out_of_turn = false;  // at the last tick
+    bool out_of_turn = false;  // when it was kept, or at the last tick
   };
 
   bool keep(const verify::CheckedUpdate& update);  // false if its client has too many

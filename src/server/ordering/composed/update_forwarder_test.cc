@@ -125,6 +125,17 @@ TEST_F(UpdateForwarderTest, AnUpdateThatWasLateOutOfTurnIsLateOnceMoreInItsTurn)
   for (int i = 0; i < 8; ++i) EXPECT_TRUE(forwarder_.on_late_timer(kSite0, 0ms).empty());
 }
 
+TEST_F(UpdateForwarderTest, UpdatesOutOfTurnLeaveAPlaceForAnAwaitedOne) {
+  for (std::uint64_t session = 1; session <= UpdateForwarder::kMaxLate; ++session) {
+    state_.out_of_turn.insert(key_of(update(session)));
+    forwarder_.forward(update(session), kSite0);
+  }
+  EXPECT_EQ(wait_for_t0().size(), UpdateForwarder::kMaxLate);
+  forwarder_.forward(update(100), kSite0);
+  forwarder_.forward(update(101), kSite0);
+  EXPECT_EQ(wait_for_t0().size(), 1U);
+}
+
 TEST_F(UpdateForwarderTest, BoundsAClientUntilItsUpdatesAreExecuted) {
   const Bytes payload(1 << 20, 'x');
   for (std::uint64_t session = 1; session <= 5; ++session) {
