@@ -47,12 +47,14 @@ Adversary::Adversary(const ClusterConfig& config, Random random,
     : config_(&config), random_(random), strategies_(std::move(strategies)) {}
 
 std::vector<Parcel> Adversary::send(ServerId self, Duration now, const step::Outgoing& outgoing,
-                                    std::function<Bytes(wire::Kind kind, BytesView body)> sign) {
+                                    std::function<Bytes(wire::Kind kind, BytesView body)> sign,
+                                    std::function<bool(ServerId)> is_ally) {
   std::vector<Parcel> parcels;
   for (const ServerId to : outgoing.to) parcels.push_back({to, outgoing});
   if (outgoing.to_self) parcels.push_back({self, outgoing});
   Scene here = scene(self, now);
   here.sign = std::move(sign);
+  here.is_ally = std::move(is_ally);
   for (const StrategyPtr& strategy : strategies_) {
     std::vector<Parcel> out;
     for (Parcel& parcel : parcels) strategy->send(here, std::move(parcel), out);

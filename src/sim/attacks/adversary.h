@@ -37,6 +37,8 @@ struct Scene {
   Random& random;
   // With the own key, what it sends of this kind. Empty where it hears or answers.
   std::function<Bytes(wire::Kind kind, BytesView body)> sign = nullptr;
+  // It says whether that server is corrupt too, and is empty where `sign` is.
+  std::function<bool(ServerId)> is_ally = nullptr;
 };
 
 // One way to misbehave. By default all pass unchanged.
@@ -62,7 +64,8 @@ class Adversary {
 
   // What leaves `self` in place of `outgoing`, its word to itself included.
   std::vector<Parcel> send(ServerId self, Duration now, const step::Outgoing& outgoing,
-                           std::function<Bytes(wire::Kind kind, BytesView body)> sign);
+                           std::function<Bytes(wire::Kind kind, BytesView body)> sign,
+                           std::function<bool(ServerId)> is_ally);
   Frame receive(ServerId self, Duration now, ServerId from, Frame frame);
   Frame receive_from_client(ServerId self, Duration now, const Bytes& client, Frame frame);
   std::optional<wire::ClientMessage> answer(ServerId self, Duration now,

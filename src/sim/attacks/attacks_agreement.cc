@@ -176,7 +176,8 @@ class Flood final : public Strategy {
   void send(const Scene& scene, Parcel parcel, std::vector<Parcel>& out) override {
     const ServerId to = parcel.to;
     out.push_back(std::move(parcel));
-    if (to.site != scene.self.site || to == scene.self) return;
+    // Two servers that flooded each other would answer each flood with a larger one.
+    if (to.site != scene.self.site || to == scene.self || scene.is_ally(to)) return;
     for (std::uint32_t copy = 0; copy < copies_; ++copy) out.push_back(far_away(scene, to));
   }
 

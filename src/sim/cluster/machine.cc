@@ -421,7 +421,8 @@ void Machine::transmit_lies(const step::Outgoing& outgoing) {
   const auto sign = [this](wire::Kind kind, BytesView body) {
     return identity_.signer->sign(wire::server_statement(domain_, kind, self_, body));
   };
-  for (Parcel& parcel : adversary().send(self_, env_.events.now(), outgoing, sign)) {
+  const auto is_ally = [this](ServerId other) { return checker_->distrusts(other); };
+  for (Parcel& parcel : adversary().send(self_, env_.events.now(), outgoing, sign, is_ally)) {
     checker_->learn_round(parcel.message);
     const auto frame = std::make_shared<const Bytes>(
         step::make_frame(parcel.message, domain_, self_, *identity_.signer));
