@@ -210,6 +210,7 @@ class Client {
     bool was_sent = false;                   // in this session, to whomever
     Sequence seen = 0;                       // what had been executed when it was signed
     Refusals refusals = {};
+    std::uint32_t sessions_lost = 0;          // to other processes with this key
     std::uint32_t waited = 0;                 // in T0, since it was first sent
     std::uint32_t patience = 0;               // of a heavy one, in T0 for each attempt; else 0
     Servers::Moment looked = 0;               // when it was last sent, or waited on
@@ -284,6 +285,7 @@ class Client {
   void refused(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out);
   void end_refused(RequestId id, const Request& request, Output& out);
   void skip_to(std::uint64_t session);
+  void leap(std::uint32_t earlier_losses);
   void query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out);
   void end_quorum_read(RequestId id, std::optional<QuorumReads::Outcome> outcome, Output& out);
   void complete(RequestId id, Result<Bytes> result, Sequence sequence, Output& out);

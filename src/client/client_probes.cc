@@ -162,6 +162,13 @@ void Client::skip_to(std::uint64_t session) {
   next_session_ = session + std::min(options_.sessions_apart, room);
 }
 
+// A process that skips as far as this one, and opens sessions faster, would win each next one too.
+void Client::leap(std::uint32_t earlier_losses) {
+  constexpr std::uint32_t kMostGrowth = 8;
+  const std::uint64_t length = (std::uint64_t{1} << 2 * std::min(earlier_losses, kMostGrowth)) - 1;
+  next_session_ += std::min(length, std::numeric_limits<std::uint64_t>::max() - next_session_);
+}
+
 // Sessions may expire while they are not used. Only who knows a recent sequence can tell that this
 // was before its update.
 void Client::look_if_idle(Output& out) {

@@ -559,6 +559,16 @@ TEST_F(SharedKey, DoesNotTakeAnothersResult) {
   EXPECT_GT(update_of(last_send()).session(), others.session());
 }
 
+TEST_F(SharedKey, LeapsFurtherAfterEachLostSession) {
+  wire::Update lost = update_of(informed(9, 3));
+  for (const std::uint64_t step : {1U, 4U, 16U}) {
+    lost.set_origin(Bytes(wire::kOriginBytes, 'b'));
+    for (const ServerIndex server : {0U, 3U}) reply(server, lost, 1, "the other's");
+    const std::uint64_t before = std::exchange(lost, update_of(last_send())).session();
+    EXPECT_EQ(lost.session(), before + step);
+  }
+}
+
 TEST_F(SharedKey, DoesNotRepeatAWriteWhoseResultIsGone) {
   const wire::Update update = update_of(informed(9, 3));
   for (const ServerIndex server : {0U, 3U}) reply(server, update, 1, "", wire::OUTCOME_RESULT_GONE);
