@@ -148,13 +148,14 @@ struct ForbiddenPair {
   std::string_view reason;
 };
 
-// Only a rule of the product belongs here, and never a limit of the simulator.
+// Only a rule of the product or a contradiction belongs here, and never a limit of the simulator.
 constexpr auto kForbiddenPairs = std::to_array<ForbiddenPair>({
     {"aggregated rounds", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
     {"aggregated rounds", "Byzantine first site", "only wide PBFT tolerates a Byzantine site"},
     {"start as Steward protocol", "trusted nodes", "the Steward protocol runs only in PBFT sites"},
     {"start as Steward protocol", "Byzantine first site",
      "only wide PBFT tolerates a Byzantine site"},
+    {"unstated links", "misstated links", "a file that states no links cannot state wrong ones"},
 });
 
 std::optional<std::string_view> why_forbidden(std::string_view one, std::string_view other) {
