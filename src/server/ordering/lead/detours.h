@@ -42,8 +42,8 @@ class Detours {
   SiteEchoes& echoes_;
   const Conditions& conditions_;
   step::Outbox& box_;
-  std::uint32_t opened_ =
-      0;  // The silent sites that take_opened has returned, with a bit for each.
+  // It has a bit for each silent site that take_opened has returned.
+  std::uint32_t opened_ = 0;
   // The copies of this origin have used their share of the link to that site until then.
   std::map<std::pair<ServerId, SiteId>, Duration> used_until_;
 };
