@@ -279,10 +279,12 @@ TEST_F(Overload, AForwardedUpdateThatWasOrderedInVainDoesNotWait) {
 
   send({1, 1}, {.session = 1, .timestamp = 2});
   world_->run_for(2 * config_.timeouts.client_retry);
+  EXPECT_EQ(status({1, 1}).updates_executed(), 1U);
+  EXPECT_FALSE(status({1, 1}).updates_wait()) << "it was ordered before its predecessor";
   send({1, 1}, {.session = 1, .timestamp = 1});
   world_->run_for(1s);
-  EXPECT_EQ(status({1, 1}).updates_executed(), 2U);
-  EXPECT_FALSE(status({1, 1}).updates_wait()) << "it was ordered before its predecessor";
+  EXPECT_EQ(status({1, 1}).updates_executed(), 3U) << "it is ordered again in its turn";
+  EXPECT_FALSE(status({1, 1}).updates_wait());
 }
 
 // The cluster file states no links, like one that `steward init` has written.

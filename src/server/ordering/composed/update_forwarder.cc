@@ -272,8 +272,8 @@ void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
   if (!gather_timer_.is_running()) flush(leaders);
 }
 
-// A late update is in the site's queues until it is ordered. It stays here even if it was ordered
-// in vain, so it does not count.
+// A late update is in the site's queues until it is ordered, and is counted there. If it was
+// ordered in vain, it stops being late in its turn.
 bool UpdateForwarder::has_awaited_update() const {
   return std::ranges::any_of(kept_, [this](const auto& entry) {
     const auto& [key, one] = entry;
