@@ -141,8 +141,10 @@ class LaggingVoterAfterMerge : public SiteWithLaggingVoter {
     begin(config, options);
     ASSERT_TRUE(reach([&](const auto& now) { return now.local_stable() > 2 * interval; }));
     world_->inject(CutSite{site_, true});
-    const Sequence far_ahead = world_->checker().agreed() + 256;
-    ASSERT_TRUE(reach([&](const auto& /*now*/) { return world_->checker().agreed() > far_ahead; }));
+    // Until then, the site could catch up from the link's queue.
+    ASSERT_TRUE(reach([&](const auto& /*now*/) {
+      return has_counted(status({0, 0}), "machine.link: pruned");
+    }));
     world_->inject(CutSite{site_, false});
     ASSERT_TRUE(
         reach([](const auto& now) { return has_counted(now, "machine.wide state: installed"); }));
