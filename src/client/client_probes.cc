@@ -162,7 +162,8 @@ void Client::skip_to(std::uint64_t session) {
   next_session_ = session + std::min(options_.sessions_apart, room);
 }
 
-// A process that skips as far as this one, and opens sessions faster, would win each next one too.
+// Another process with this key may skip the same distance and open sessions faster, so that it
+// takes every session that this one tries. The distance therefore grows with each loss.
 void Client::leap(std::uint32_t earlier_losses) {
   constexpr std::uint32_t kMostGrowth = 8;
   const std::uint64_t length = (std::uint64_t{1} << 2 * std::min(earlier_losses, kMostGrowth)) - 1;

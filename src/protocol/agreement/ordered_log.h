@@ -29,9 +29,10 @@ enum RecordKind : std::uint8_t {
   kCommittedRecord = 6,   // CertificateRecord
   kCheckpointRecord = 7,  // StableCheckpoint without proofs: this peer's own checkpoint
   kViewChangeRecord = 8,  // sequence 0: ViewChangeRecord, this peer's last
-  kPreparedBatchRecord =
-      9,               // ProposedRecord: what is prepared, where the vote is for another batch
-  kAgreedRecord = 10,  // sequence 0: ViewRecord without proofs, the view that this peer agrees to
+  // A ProposedRecord with the prepared batch, if this peer has voted for another one.
+  kPreparedBatchRecord = 9,
+  // A ViewRecord without proofs at sequence 0. This peer agrees to leave all views below that one.
+  kAgreedRecord = 10,
 };
 
 class OrderedLog {

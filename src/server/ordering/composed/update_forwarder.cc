@@ -272,8 +272,9 @@ void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
   if (!gather_timer_.is_running()) flush(leaders);
 }
 
-// A late update is in the site's queues until it is ordered, and is counted there. If it was
-// ordered in vain, it stops being late in its turn.
+// Late updates do not count here, because the site's queues hold them until they are ordered. One
+// that was ordered before its turn counts again when its turn comes, because it then stops being
+// late.
 bool UpdateForwarder::has_awaited_update() const {
   return std::ranges::any_of(kept_, [this](const auto& entry) {
     const auto& [key, one] = entry;

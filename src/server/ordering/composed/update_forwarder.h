@@ -30,9 +30,10 @@ class UpdateForwarder {
   // A client may hold no more than it leaves free to the next one.
   static constexpr std::size_t kMaxBytes = 64 << 20;
   static constexpr std::size_t kMaxBytesOfClient = 5 << 20;  // for each wire::window_scale
-  // So many late updates make all sites expect work, and do not burden a slow cluster. Each client
-  // can have one more, so that no client takes all of these places. So can the first for which a
-  // client waits, because the others may have been ordered in vain.
+  // This many late updates suffice to make all sites expect work, and more would burden a slow
+  // cluster. Each client may have one beyond the limit, so that no client takes all places. The
+  // first update that a client is waiting for may also exceed it, because the other late updates
+  // may have been ordered before their turn, and then start no timer.
   static constexpr std::size_t kMaxLate = 64;
   // A cluster of one site gathers updates only while more than these come in kGatherUpdatesFor.
   static constexpr std::size_t kMostAtOnce = 4;
