@@ -29,6 +29,11 @@ View promised_view(const Disk& disk) {
   return std::max(installed_view(disk), record ? record->own().view() : 0);
 }
 
+View agreed_view(const Disk& disk) {
+  const auto record = read<wire::ViewRecord>(disk, 0, agreement::kAgreedRecord);
+  return record ? record->view() : 0;
+}
+
 Sequence stable(const Disk& disk) {
   const auto record = read<wire::StableCheckpoint>(disk, 0, agreement::kStableRecord);
   return record ? record->sequence() : 0;
@@ -111,6 +116,8 @@ std::optional<std::string> not_durable(const step::Outgoing& outgoing, const Dis
   if (body.has_view_change() && promised_view(disk) < body.view_change().view()) {
     return "the promise";
   }
+  // Only a voting PBFT server marks its Status as a promise.
+  if (outgoing.promise && agreed_view(disk) < body.status().agreed_view()) return "the agreement";
   // Paxos: anyone says that a view is installed.
   if (body.has_new_view() && installed_view(disk) < body.new_view().view()) return "the view";
   return std::nullopt;

@@ -133,6 +133,22 @@ TEST_F(Durability, APromiseNeedsItsRecord) {
   EXPECT_EQ(missing(body), "nothing");
 }
 
+TEST_F(Durability, APromisedAgreementNeedsItsRecord) {
+  wire::AgreementMessage body;
+  body.mutable_status()->set_agreed_view(4);
+  step::Outgoing status;
+  status.kind = wire::KIND_AGREEMENT;
+  status.body = body.SerializeAsString();
+  EXPECT_EQ(not_durable(status, disk_), std::nullopt);
+  status.promise = true;
+  EXPECT_EQ(not_durable(status, disk_), "the agreement");
+  wire::ViewRecord record;
+  record.set_view(4);
+  put(0, agreement::kAgreedRecord, record);
+  write();
+  EXPECT_EQ(not_durable(status, disk_), std::nullopt);
+}
+
 TEST_F(Durability, ACheckpointNeedsItsPages) {
   wire::AgreementMessage body;
   body.mutable_checkpoint()->set_sequence(8);
