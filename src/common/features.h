@@ -103,6 +103,7 @@ enum class Feature : std::uint8_t {
   kMessagePack,
   kInspectionCommands,
   kImportedRules,
+  kSilentSources,
   kCount,
 };
 
@@ -272,6 +273,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "The key-value store has EVAL_RO, EVALSHA_RO, TOUCH, RANDOMKEY and MEMORY USAGE."},
     {Feature::kImportedRules, 9,
      "Access rules can have the password hashes and the forms of Redis' ACL files."},
+    {Feature::kSilentSources, 9,
+     "A site that catches up does not wait long for batches from a site that is silent."},
 }};
 
 // New clusters begin with these rules.

@@ -134,6 +134,9 @@ void Backlog::follow(Sequence checkpoint, View view) {
 void Backlog::on_message(const agreement::Message& message, bool has_state) {
   const Body& body = message.body;
   if (message.from >= config_.sites.size() || message.from == self_ || !is_possible()) return;
+  if (application_.rules().has(Feature::kSilentSources) && !has_heard(message.from)) {
+    page_.add_heard(message.from);
+  }
   // A site that has more batches to give ends its answer with a Status.
   if (body.has_status() && message.from == page_.asked() && !has_asked_ &&
       body.status().committed() >= page_.next() && (page_.lacks_leader() || has_gap())) {
@@ -271,7 +274,10 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer(std::optional<View> co
     probe<"all other sites have discarded a batch that a backlog lacks">();
     return newer;
   }
-  if (is_refused || page_.stalls() % page_.patience() == 0) {
+  // The asked site may be down, and the others may then need this site's vote.
+  const bool is_silent = page_.heard_size() > 0 && !has_heard(page_.asked());
+  if (is_silent) probe<"backlog turns away from a silent site">();
+  if (is_refused || is_silent || page_.stalls() % page_.patience() == 0) {
     ask_next_site(core_view.value_or(page_.view()));
   }
   return std::nullopt;
@@ -280,6 +286,8 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer(std::optional<View> co
 bool Backlog::lacks_next(SiteId site) const {
   return page_.asked_for() == page_.next() && std::ranges::count(page_.lacking(), site) > 0;
 }
+
+bool Backlog::has_heard(SiteId site) const { return std::ranges::count(page_.heard(), site) > 0; }
 
 // Returns how far the votes of so many sites are ahead of the backlog.
 Sequence Backlog::lag_behind(std::uint32_t sites) const {
@@ -318,11 +326,13 @@ bool Backlog::has_gap() const {
 void Backlog::ask_next_site(View view) {
   const auto sites = static_cast<SiteId>(config_.sites.size());
   if (is_passed_by()) page_.set_least_lag(lag_behind(config_.quorums().one_correct()));
-  const bool spares_leader =
-      !lacks_next(page_.asked()) && page_.stalls() < page_.patience() * (sites - 2);
+  const auto leader = static_cast<SiteId>(page_.view() % sites);
+  const bool are_others_silent = page_.heard_size() == 1 && has_heard(leader);
+  const bool spares_leader = !lacks_next(page_.asked()) && !are_others_silent &&
+                             page_.stalls() < page_.patience() * (sites - 2);
   do {
     page_.set_asked((page_.asked() + 1) % sites);
-  } while (page_.asked() == self_ || (spares_leader && page_.asked() == page_.view() % sites));
+  } while (page_.asked() == self_ || (spares_leader && page_.asked() == leader));
   ask(view);
 }
 

@@ -101,6 +101,7 @@ class Backlog {
   bool is_passed_by() const;
   bool has_gap() const;
   bool lacks_next(SiteId site) const;
+  bool has_heard(SiteId site) const;
   bool may_end(View view) const;
   void ask_next_site(View view);
   void ask(View view);
