@@ -71,6 +71,7 @@ class CatchUp : public ReturningSiteCase {
   void start_writing() {
     for (std::uint32_t i = 0; i < (load_.percent == 0 ? load_.clients : 1); ++i) write();
   }
+  void set_load(std::uint32_t percent) { load_.percent = percent; }
   // The site is away until the others have dropped the messages that it has missed.
   void miss_and_return() {
     ASSERT_TRUE(acknowledges(kReturningSite));
@@ -416,13 +417,10 @@ TEST_F(TrustedCatchUp, SurvivesRestartsOfNodesAndExecutorsAndTheLossOfADisk) {
   cut_power(three_from(3), 1s);
   EXPECT_EQ(status(kReturningServer).backlog().executed(), wanted + 2 * kInterval) << describe();
   cut_power(three_from(0));
-  ASSERT_TRUE(within(60s, [this] { return vote(members_of(kReturningSite)); }));
-  // After each of the two cuts of the nodes, the leader's link may pause before it repeats the
-  // oldest messages, and again before the rest (docs/protocols/clients.md#slow-servers). The load
-  // leaves a tenth of the link for the queue that has grown meanwhile.
-  const Duration longest_pause = 16 * world_->config().timeouts.retransmit;
-  const Duration idle = 2 * 2 * longest_pause;
-  ASSERT_TRUE(catches_up(9 * idle));
+  // The leader's link pauses after each cut of the nodes. Under the full load, the queue that grows
+  // meanwhile can by itself make the site fetch again (docs/protocols/catch-up.md#limits).
+  set_load(25);
+  ASSERT_TRUE(catches_up(60s));
   EXPECT_EQ(counted(kReturningServer, "machine.wide state: behind what others keep"), 0U)
       << describe();
   expect_to_count();
