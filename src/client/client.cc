@@ -433,7 +433,7 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
   }
   steward::probe<"update moves to another session">();
   skip_to(request.refusals.next_session(options_.trust));
-  if (taken) leap(request.sessions_lost++);
+  leap(request.sessions_lost++);
   sessions_.erase(request.session);
   // Those that were idle for longer have expired, too.
   for (const std::uint64_t session : std::exchange(free_sessions_, {})) sessions_.erase(session);

@@ -162,10 +162,10 @@ void Client::skip_to(std::uint64_t session) {
   next_session_ = session + std::min(options_.sessions_apart, room);
 }
 
-// Another process with this key may skip the same distance and open sessions faster, so that it
-// takes every session that this one tries. The distance therefore grows with each loss.
+// Another process with this key may open sessions faster than this one tries them, and a faulty
+// server can hide how many identifiers have expired. The distance therefore grows with each loss.
 void Client::leap(std::uint32_t earlier_losses) {
-  constexpr std::uint32_t kMostGrowth = 8;
+  constexpr std::uint32_t kMostGrowth = 16;
   const std::uint64_t length = (std::uint64_t{1} << 2 * std::min(earlier_losses, kMostGrowth)) - 1;
   next_session_ += std::min(length, std::numeric_limits<std::uint64_t>::max() - next_session_);
 }

@@ -279,6 +279,15 @@ TEST_F(ForgottenSession, WithoutItsUpdateIsReplaced) {
   EXPECT_EQ(client_.sessions(), 1U);
 }
 
+TEST_F(ForgottenSession, LeapsFurtherEachTimeIfAFaultyServerHidesTheFreeIdentifiers) {
+  for (std::uint64_t step = 1; step <= std::uint64_t{1} << 32; step *= 4) {
+    forgotten(3, 0, 0);
+    forgotten(0, 0, std::uint64_t{1} << 33);
+    const std::uint64_t before = std::exchange(update_, update_of(last_send())).session();
+    ASSERT_EQ(update_.session(), before + step);
+  }
+}
+
 // Servers can order one copy twice: the first is executed, the second finds the session gone.
 TEST_F(ForgottenSession, AfterwardsDoesNotUndoAnAnswer) {
   for (const ServerIndex server : {0U, 1U}) {
@@ -557,16 +566,6 @@ TEST_F(SharedKey, DoesNotTakeAnothersResult) {
   for (const ServerIndex server : {0U, 3U}) reply(server, others, 1, "the other's");
   EXPECT_TRUE(out_.completions.empty());
   EXPECT_GT(update_of(last_send()).session(), others.session());
-}
-
-TEST_F(SharedKey, LeapsFurtherAfterEachLostSession) {
-  wire::Update lost = update_of(informed(9, 3));
-  for (const std::uint64_t step : {1U, 4U, 16U}) {
-    lost.set_origin(Bytes(wire::kOriginBytes, 'b'));
-    for (const ServerIndex server : {0U, 3U}) reply(server, lost, 1, "the other's");
-    const std::uint64_t before = std::exchange(lost, update_of(last_send())).session();
-    EXPECT_EQ(lost.session(), before + step);
-  }
 }
 
 TEST_F(SharedKey, DoesNotRepeatAWriteWhoseResultIsGone) {
