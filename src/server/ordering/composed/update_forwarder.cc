@@ -185,7 +185,8 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
                            (!is_work_expected && is_awaited(key, one));
     if (one.late || !has_place) continue;
     if (is_early) probe<"update is late before the delay of slow links has passed">();
-    one.late = is_work_expected = true;
+    one.late = true;
+    is_work_expected = is_work_expected || is_awaited(key, one);
     late.push_back(one.update);
   }
   return late;

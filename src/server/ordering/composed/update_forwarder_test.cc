@@ -136,6 +136,15 @@ TEST_F(UpdateForwarderTest, UpdatesOutOfTurnLeaveAPlaceForAnAwaitedOne) {
   EXPECT_EQ(wait_for_t0().size(), 1U);
 }
 
+TEST_F(UpdateForwarderTest, AnUpdateOutOfTurnDoesNotUseUpThatPlaceInTheSameTick) {
+  for (std::uint64_t session = 1; session <= UpdateForwarder::kMaxLate; ++session) {
+    state_.out_of_turn.insert(key_of(update(session)));
+    forwarder_.forward(update(session), kSite0);
+  }
+  forwarder_.forward(update(100), kSite0);
+  EXPECT_EQ(wait_for_t0().size(), UpdateForwarder::kMaxLate + 1);
+}
+
 TEST_F(UpdateForwarderTest, BoundsAClientUntilItsUpdatesAreExecuted) {
   const Bytes payload(1 << 20, 'x');
   for (std::uint64_t session = 1; session <= 5; ++session) {
