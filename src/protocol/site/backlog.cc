@@ -82,6 +82,10 @@ void note_refusal(const agreement::Message& message, wire::BacklogPage& page) {
   }
 }
 
+bool is_among(const google::protobuf::RepeatedField<std::uint32_t>& sites, SiteId site) {
+  return std::ranges::count(sites, site) > 0;
+}
+
 bool is_vote_for(const Body& vote, const wire::Committed& batch) {
   const auto subject = subject_of(vote);
   return subject && subject->view() == batch.view() && subject->digest() == batch.digest();
@@ -134,12 +138,10 @@ void Backlog::follow(Sequence checkpoint, View view) {
 void Backlog::on_message(const agreement::Message& message, bool has_state) {
   const Body& body = message.body;
   if (message.from >= config_.sites.size() || message.from == self_ || !is_possible()) return;
-  if (application_.rules().has(Feature::kSilentSources) && !has_heard(message.from)) {
-    page_.add_heard(message.from);
-  }
+  note_heard(message.from);
   // A site that has more batches to give ends its answer with a Status.
   if (body.has_status() && message.from == page_.asked() && !has_asked_ &&
-      body.status().committed() >= page_.next() && (page_.lacks_leader() || has_gap())) {
+      body.status().committed() >= page_.next() && needs_answers()) {
     return ask(page_.view());
   }
   const Sequence checkpoint = checkpoint_of(body);
@@ -275,8 +277,11 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer(std::optional<View> co
     return newer;
   }
   // The asked site may be down, and the others may then need this site's vote.
-  const bool is_silent = page_.heard_size() > 0 && !has_heard(page_.asked());
-  if (is_silent) probe<"backlog turns away from a silent site">();
+  const bool is_silent = page_.heard_size() > 0 && !is_among(page_.heard(), page_.asked());
+  if (is_silent && !is_among(page_.skipped(), page_.asked())) {
+    probe<"backlog turns away from a silent site">();
+    page_.add_skipped(page_.asked());
+  }
   if (is_refused || is_silent || page_.stalls() % page_.patience() == 0) {
     ask_next_site(core_view.value_or(page_.view()));
   }
@@ -284,10 +289,25 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer(std::optional<View> co
 }
 
 bool Backlog::lacks_next(SiteId site) const {
-  return page_.asked_for() == page_.next() && std::ranges::count(page_.lacking(), site) > 0;
+  return page_.asked_for() == page_.next() && is_among(page_.lacking(), site);
 }
 
-bool Backlog::has_heard(SiteId site) const { return std::ranges::count(page_.heard(), site) > 0; }
+// A site that has lost its turn by silence may only have been slow, so it gets the turn back when
+// it first speaks.
+void Backlog::note_heard(SiteId site) {
+  if (!is_active() || site == self_ || is_among(page_.heard(), site)) return;
+  if (!application_.rules().has(Feature::kSilentSources)) return;
+  page_.add_heard(site);
+  if (is_among(page_.skipped(), site)) page_.set_asked(site);
+}
+
+// Returns false if the next batch is probably on the leader's link. Even then, the votes of fewer
+// sites than a quorum could not commit it here.
+bool Backlog::needs_answers() const {
+  const bool lacks_voters = application_.rules().has(Feature::kSilentSources) &&
+                            std::cmp_less(page_.heard_size(), config_.quorums().quorum());
+  return page_.lacks_leader() || has_gap() || lacks_voters;
+}
 
 // Returns how far the votes of so many sites are ahead of the backlog.
 Sequence Backlog::lag_behind(std::uint32_t sites) const {
@@ -327,7 +347,7 @@ void Backlog::ask_next_site(View view) {
   const auto sites = static_cast<SiteId>(config_.sites.size());
   if (is_passed_by()) page_.set_least_lag(lag_behind(config_.quorums().one_correct()));
   const auto leader = static_cast<SiteId>(page_.view() % sites);
-  const bool are_others_silent = page_.heard_size() == 1 && has_heard(leader);
+  const bool are_others_silent = page_.heard_size() == 1 && is_among(page_.heard(), leader);
   const bool spares_leader = !lacks_next(page_.asked()) && !are_others_silent &&
                              page_.stalls() < page_.patience() * (sites - 2);
   do {

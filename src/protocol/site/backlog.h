@@ -62,6 +62,8 @@ class Backlog {
   // `view` is the last that the core knows.
   void follow(Sequence checkpoint, View view = 0);
   void on_message(const agreement::Message& message, bool has_state = false);
+  // The site is running. on_message() notes that too.
+  void note_heard(SiteId site);
   // Returns a later checkpoint if nobody gives the next batch. This is for kBacklogTimer. A core
   // that can take the proof of a later view names its own.
   std::optional<agreement::FetchSnapshot> on_timer(std::optional<View> core_view = std::nullopt);
@@ -101,7 +103,7 @@ class Backlog {
   bool is_passed_by() const;
   bool has_gap() const;
   bool lacks_next(SiteId site) const;
-  bool has_heard(SiteId site) const;
+  bool needs_answers() const;
   bool may_end(View view) const;
   void ask_next_site(View view);
   void ask(View view);

@@ -168,32 +168,6 @@ TEST_P(PaxosBacklog, AsksOneSiteAfterTheOtherWhileNoBatchComes) {
   EXPECT_EQ(take_questions(), (Questions{{0, kFirst}, {1, kFirst}}));
 }
 
-TEST_P(PaxosBacklog, AsksTheLeaderSiteAtTheNextTickIfNoOtherSiteSpeaks) {
-  EXPECT_EQ(take_questions(), (Questions{{1, kWanted}}));
-  propose(0, kFirst + 9);
-  tick();
-  EXPECT_EQ(take_questions(), (Questions{{0, kWanted}}));
-  tick(2);
-  EXPECT_EQ(take_questions(), Questions());
-}
-
-TEST_P(PbftBacklog, TurnsAwayFromASilentSiteAtTheNextTick) {
-  EXPECT_EQ(take_questions(), (Questions{{1, kWanted}}));
-  for (const SiteId site : {0U, 2U}) vote(site, kFirst + 9);
-  tick();
-  EXPECT_EQ(take_questions(), (Questions{{2, kWanted}}));
-  tick(2);
-  EXPECT_EQ(take_questions(), Questions());
-}
-
-TEST_P(PbftBacklog, WaitsForASilentSiteInVersion8) {
-  application_.set_rules(8);
-  (void)take_questions();
-  for (const SiteId site : {0U, 2U}) vote(site, kFirst + 9);
-  tick(3);
-  EXPECT_EQ(take_questions(), Questions());
-}
-
 TEST_P(PaxosBacklog, AsksForTheRestOfAnAnswerUnlessTheLeaderSiteIsStillSendingIt) {
   (void)take_questions();
   Body more;
@@ -332,6 +306,73 @@ TEST_P(PaxosBacklog, DoesNotBeginInVersion7) {
   show_checkpoint(1, 2 * kWanted);
   EXPECT_EQ(wanted(), 2 * kWanted);
   EXPECT_FALSE(backlog().is_active());
+}
+
+// --- while another site is silent
+
+// The leader site has shown the checkpoint, and site 1, which is asked first, has not spoken.
+template <WideProtocol Wide>
+class BacklogAfterSilence : public BacklogCase {
+ protected:
+  BacklogAfterSilence() : BacklogCase(Wide, false, 0) {
+    EXPECT_EQ(take_questions(), (Questions{{1, kWanted}}));
+  }
+  Questions questions_after_answer_of(SiteId site) {
+    show_committed(site, kFirst);
+    Body more;
+    more.mutable_status()->set_committed(kWanted + 100);
+    receive(site, more);
+    finish_batch();
+    return take_questions();
+  }
+};
+using PaxosSilence = BacklogAfterSilence<WideProtocol::kPaxos>;
+using PbftSilence = BacklogAfterSilence<WideProtocol::kPbft>;
+INSTANTIATE_TEST_SUITE_P(Reloads, PaxosSilence, ::testing::Bool());
+INSTANTIATE_TEST_SUITE_P(Reloads, PbftSilence, ::testing::Bool());
+
+TEST_P(PaxosSilence, TheLeaderSiteIsAskedAtTheNextTickIfNoOtherSpeaks) {
+  tick();
+  EXPECT_EQ(take_questions(), (Questions{{0, kWanted}}));
+  tick(2);
+  EXPECT_EQ(take_questions(), Questions());
+}
+
+TEST_P(PaxosSilence, TheLeaderSiteIsAskedForTheRestAlthoughItProposes) {
+  tick();
+  (void)take_questions();
+  propose(0, kFirst + 9);
+  EXPECT_EQ(questions_after_answer_of(0), (Questions{{0, kFirst}}));
+}
+
+TEST_P(PaxosSilence, ASlowSiteGetsItsTurnBack) {
+  tick();
+  (void)take_questions();
+  EXPECT_EQ(questions_after_answer_of(1), (Questions{{1, kFirst}}));
+  EXPECT_EQ(questions_after_answer_of(0), Questions());
+}
+
+TEST_P(PbftSilence, AnotherSiteIsAskedAtTheNextTick) {
+  vote(2, kFirst + 9);
+  tick();
+  EXPECT_EQ(take_questions(), (Questions{{2, kWanted}}));
+  tick(2);
+  EXPECT_EQ(take_questions(), Questions());
+}
+
+TEST_P(PbftSilence, ASiteThatWasNotAskedDoesNotTakeTheTurn) {
+  EXPECT_EQ(questions_after_answer_of(2), Questions());
+}
+
+TEST_P(PbftSilence, CostsTheWholeWaitInVersion8) {
+  application_.set_rules(8);
+  Snapshot snapshot = save();
+  snapshot.machine.mutable_backlog()->clear_heard();
+  ASSERT_TRUE(load(snapshot));
+  vote(2, kFirst + 9);
+  tick(3);
+  EXPECT_EQ(take_questions(), Questions());
+  EXPECT_EQ(save().machine.backlog().heard_size(), 0);
 }
 
 // --- in a site with trusted nodes

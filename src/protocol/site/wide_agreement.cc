@@ -226,6 +226,7 @@ bool WideAgreement::catch_up(LmOutputs& out) {
   }
   if (const auto& target = wanted_.target()) {
     backlog_.follow(target->certificate.sequence(), progress().installed);
+    backlog_.note_heard(target->from);
   } else if (backlog_.is_active() && !memory_.asks()) {
     if (config_.wide == WideProtocol::kPaxos) install_view(backlog_.view(), out);
     const auto give = [&](std::shared_ptr<const agreement::Message> message) {

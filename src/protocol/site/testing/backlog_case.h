@@ -52,13 +52,13 @@ class BacklogCase : public ::testing::TestWithParam<bool> {
   static constexpr Sequence kWanted = 3 * kInterval;
   static constexpr Sequence kFirst = kWanted + 1;
 
-  explicit BacklogCase(WideProtocol wide, bool has_executors = false)
+  explicit BacklogCase(WideProtocol wide, bool has_executors = false, SiteId shown_by = 1)
       : is_pbft_(wide == WideProtocol::kPbft),
         self_(is_pbft_ ? 3 : 2),
         config_(testing::cluster(self_ + 1, 4, LocalProtocol::kPbft, wide)) {
     if (has_executors) config_.sites[self_].executors.resize(3);
     construct();
-    show_checkpoint(1, kWanted);
+    show_checkpoint(shown_by, kWanted);
   }
 
   wire::BatchPtr batch_at(Sequence sequence) const {
