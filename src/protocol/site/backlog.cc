@@ -281,6 +281,7 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer(std::optional<View> co
   if (is_silent && !is_among(page_.skipped(), page_.asked())) {
     probe<"backlog turns away from a silent site">();
     page_.add_skipped(page_.asked());
+    page_.set_stalls(page_.stalls() - 1);  // The next site gets the whole wait.
   }
   if (is_refused || is_silent || page_.stalls() % page_.patience() == 0) {
     ask_next_site(core_view.value_or(page_.view()));
@@ -293,12 +294,15 @@ bool Backlog::lacks_next(SiteId site) const {
 }
 
 // A site that has lost its turn by silence may only have been slow, so it gets the turn back when
-// it first speaks.
+// it first speaks. The sites that were asked after it then have to wait for their turns again.
 void Backlog::note_heard(SiteId site) {
   if (!is_active() || site == self_ || is_among(page_.heard(), site)) return;
   if (!application_.rules().has(Feature::kSilentSources)) return;
   page_.add_heard(site);
-  if (is_among(page_.skipped(), site)) page_.set_asked(site);
+  const auto skipped = std::ranges::find(page_.skipped(), site);
+  if (skipped == page_.skipped().end()) return;
+  page_.mutable_skipped()->Truncate(static_cast<int>(skipped - page_.skipped().begin()));
+  page_.set_asked(site);
 }
 
 // Returns false if the next batch is probably on the leader's link. Even then, the votes of fewer

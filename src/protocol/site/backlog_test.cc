@@ -356,8 +356,15 @@ TEST_P(PbftSilence, AnotherSiteIsAskedAtTheNextTick) {
   vote(2, kFirst + 9);
   tick();
   EXPECT_EQ(take_questions(), (Questions{{2, kWanted}}));
-  tick(2);
+  tick(Backlog::kFirstPatience - 1);
   EXPECT_EQ(take_questions(), Questions());
+}
+
+TEST_P(PbftSilence, ALaterSiteDoesNotTakeTheTurnFromAnEarlierOne) {
+  tick(2);
+  EXPECT_EQ(take_questions(), (Questions{{2, kWanted}, {0, kWanted}}));
+  EXPECT_EQ(questions_after_answer_of(1), (Questions{{1, kFirst}}));
+  EXPECT_EQ(questions_after_answer_of(2), Questions());
 }
 
 TEST_P(PbftSilence, ASiteThatWasNotAskedDoesNotTakeTheTurn) {
