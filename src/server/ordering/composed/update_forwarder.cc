@@ -177,8 +177,8 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
   for (auto& [key, one] : kept_) {
     const Duration limit = late_after(one, extra_delay);
     const bool is_early = one.age < limit;
-    if (is_early && (is_work_expected || !reveals_stall(key, one))) continue;
-    if (order_.settled(key)) continue;
+    const bool must_wait = is_early && (is_work_expected || !reveals_stall(key, one));
+    if (must_wait || order_.settled(key)) continue;
     if (one.age - one.sent >= limit) avoid_receiver_of(one);
     const bool is_first_of_client = late_clients.insert(key.client).second;
     const bool has_place = already_late + late.size() < kMaxLate || is_first_of_client ||
