@@ -75,6 +75,35 @@ TEST_F(QuarantineEnd, AServerThatTooFewPeersRememberVotesInTheNextEpoch) {
   EXPECT_TRUE(within(10s, [&] { return votes_in(1, absent); }));
 }
 
+// No other site has heard from this one, so the empty servers order its first batches again.
+TEST_F(QuarantineEnd, ACopyWhosePeersHaveBegunAgainVotesInTheNextEpoch) {
+  const ServerId copy{kCopied, 3};
+  ClusterConfig config = test_cluster(3, 4, LocalProtocol::kPbft);
+  config.epoch_recovery = true;
+  make(config);
+  world_->network().lose([](ServerId from, ServerId to, const Bytes& frame) {
+    wire::Envelope envelope;
+    return from.site == kCopied && to.site != kCopied && envelope.ParseFromString(frame) &&
+           envelope.kind() == wire::KIND_SITE_DATA;
+  });
+  start();
+  ASSERT_TRUE(within(5s, [&] { return status(copy).local_committed() > 0; }));
+  world_->inject(Backup{copy});
+  for (ServerIndex i = 0; i < copy.server; ++i) world_->inject(Wipe{{kCopied, i}});
+  world_->inject(Rollback{copy});
+  world_->machine(copy).declare_restored();
+  world_->run_for(500ms);
+  world_->checker().site_lost_memory(kCopied);
+  world_->network().lose([](ServerId, ServerId, const Bytes&) { return false; });
+  strike<Restart>(kCopied);
+
+  ASSERT_TRUE(serves(kCopied));
+  world_->run_for(2s);
+  EXPECT_TRUE(status(copy).quarantine().needs_readmission());
+  ASSERT_TRUE(changes(adding_client("first")));
+  EXPECT_TRUE(within(20s, [&] { return votes_in(1, copy); })) << status(copy).silent();
+}
+
 TEST_F(QuarantineEnd, AContradictedSiteThatHadNoAnswersBeforeTheChangeNeedsNoSecondOne) {
   const ServerId copy{kCopied, 0};
   ASSERT_NO_FATAL_FAILURE(start_with(test_cluster(3, 1, LocalProtocol::kSingle)));

@@ -61,6 +61,11 @@ class QuarantineTest : public ::testing::Test {
     step::layout::put_own_life({}, batch);
     (void)store_.write(batch, true);
   }
+  void leave_a_log() {
+    storage::WriteBatch batch;
+    step::layout::put_record({.sequence = 1, .kind = 1, .data = "batch"}, batch);
+    (void)store_.write(batch, true);
+  }
   void begin_next_epoch() {
     ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({4, 3})));
   }
@@ -202,6 +207,25 @@ TEST_F(QuarantineTest, PeersThatHaveNeverHeardFromItFreeNoCopy) {
   start(/*restored=*/true);
   hear_peers({1, 2}, kStranger);
   EXPECT_TRUE(holds());
+}
+
+TEST_F(QuarantineTest, ACopyWithALogDoesNotJoinPeersThatHaveBegunAgain) {
+  leave_a_log();
+  start(/*restored=*/true);
+  hear_peers({1, 2, 3}, kStranger);
+  EXPECT_TRUE(holds());
+  EXPECT_TRUE(status().quarantine().needs_readmission());
+  hear_peers({1}, kIntact);  // One server may lie.
+  EXPECT_TRUE(holds());
+  hear_peers({2}, kIntact);
+  EXPECT_FALSE(holds());
+}
+
+TEST_F(QuarantineTest, ACopyWithoutALogJoinsPeersThatHaveNeverHeardFromIt) {
+  leave_trace_of_a_run();
+  start(/*restored=*/true);
+  hear_peers({1, 2, 3}, kStranger);
+  EXPECT_FALSE(holds());
 }
 
 TEST_F(QuarantineTest, PeersThatHaveNeverHeardFromItDoNotSufficeInALaterEpoch) {
