@@ -5,6 +5,6 @@ steward_library(client
   DEPS steward_epochs steward_wire steward_crypto steward_common HEADERS wire JOINED)
 steward_test(client
   SOURCES answers_test.cc client_test.cc epoch_watch_test.cc few_readers_test.cc read_floor_test.cc
-    receipts_test.cc trust_test.cc trusted_site_test.cc
+    lost_sessions_test.cc receipts_test.cc trust_test.cc trusted_site_test.cc
     entry_pace_test.cc quorum_reads_test.cc retry_evidence_test.cc signal_watch_test.cc
   DEPS steward_client HEADERS wire JOINED)

@@ -210,7 +210,7 @@ class Client {
     bool was_sent = false;                   // in this session, to whomever
     Sequence seen = 0;                       // what had been executed when it was signed
     Refusals refusals = {};
-    std::uint32_t sessions_lost = 0;          // They had expired, or belonged to others.
+    std::uint32_t sessions_lost = 0;          // This counts its expired and taken sessions.
     std::uint32_t waited = 0;                 // in T0, since it was first sent
     std::uint32_t patience = 0;               // of a heavy one, in T0 for each attempt; else 0
     Servers::Moment looked = 0;               // when it was last sent, or waited on
