@@ -62,7 +62,7 @@ class Backlog {
   // `view` is the last that the core knows.
   void follow(Sequence checkpoint, View view = 0);
   void on_message(const agreement::Message& message, bool has_state = false);
-  // The site is running. on_message() notes that too.
+  // Records that this site has spoken, and so is running. on_message() does that for its sender.
   void note_heard(SiteId site);
   // Returns a later checkpoint if nobody gives the next batch. This is for kBacklogTimer. A core
   // that can take the proof of a later view names its own.

@@ -31,9 +31,9 @@ class UpdateForwarder {
   static constexpr std::size_t kMaxBytes = 64 << 20;
   static constexpr std::size_t kMaxBytesOfClient = 5 << 20;  // for each wire::window_scale
   // This many late updates suffice to make all sites expect work, and more would burden a slow
-  // cluster. Each client may have one beyond the limit, so that no client takes all places. The
-  // first update that a client is waiting for may also exceed it, because the other late updates
-  // may have been ordered before their turn, and then start no timer.
+  // cluster. Each client may have one beyond the limit, so that no client takes all places. An
+  // update that was ordered before its turn starts no timer. If all late updates are of that kind,
+  // one update that is due may therefore exceed the limit too.
   static constexpr std::size_t kMaxLate = 64;
   // A cluster of one site gathers updates only while more than these come in kGatherUpdatesFor.
   static constexpr std::size_t kMostAtOnce = 4;
