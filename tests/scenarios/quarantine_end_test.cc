@@ -104,6 +104,23 @@ TEST_F(QuarantineEnd, ACopyWhosePeersHaveBegunAgainVotesInTheNextEpoch) {
   EXPECT_TRUE(within(20s, [&] { return votes_in(1, copy); })) << status(copy).silent();
 }
 
+TEST_F(QuarantineEnd, ACopyThatHasMetNobodyInItsEpochNeedsNoChange) {
+  const ServerId copy{kCopied, 2};
+  ASSERT_NO_FATAL_FAILURE(start_with(test_cluster(3, 4, LocalProtocol::kPbft)));
+  world_->network().lose([&](ServerId from, ServerId to, const Bytes& /*frame*/) {
+    return world_->machine(copy).epoch() == 1 && (from == copy || to == copy);
+  });
+  world_->reconfigurer().change(adding_client("first"));
+  ASSERT_TRUE(within(30s, [&] { return world_->machine(copy).epoch() == 1; }));
+  world_->run_for(1s);
+  world_->inject(Backup{copy});
+  world_->inject(Rollback{copy});
+  world_->machine(copy).declare_restored();
+  world_->network().lose([](ServerId, ServerId, const Bytes&) { return false; });
+  world_->inject(Restart{copy});
+  EXPECT_TRUE(within(15s, [&] { return votes_in(1, copy); })) << status(copy).silent();
+}
+
 TEST_F(QuarantineEnd, AContradictedSiteThatHadNoAnswersBeforeTheChangeNeedsNoSecondOne) {
   const ServerId copy{kCopied, 0};
   ASSERT_NO_FATAL_FAILURE(start_with(test_cluster(3, 1, LocalProtocol::kSingle)));

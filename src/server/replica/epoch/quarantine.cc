@@ -37,7 +37,8 @@ bool Quarantine::open(const step::layout::Stored& stored, bool restored,
   is_stored_ = stored.quarantine.has_value();
   is_blank_ = stored.is_blank();
   has_run_ = stored.own_life && stored.own_life->life().incarnation() > 0;
-  has_log_ = !stored.records.empty() || stored.snapshot > 0;
+  const auto is_of_batch = [](const agreement::Record& record) { return record.sequence > 0; };
+  has_batches_ = stored.snapshot > 0 || std::ranges::any_of(stored.records, is_of_batch);
   if (!is_enabled()) return restored;
   if (is_stored_) record_ = *stored.quarantine;
   if (!is_stored_ && is_blank_) record_.set_reason(wire::QUARANTINE_EMPTY);
@@ -201,17 +202,17 @@ bool Quarantine::other_sites_attest(bool Witness::*fact) const {
 bool Quarantine::is_site_intact() const {
   const SiteId own = epoch_.self.site;
   const std::uint32_t quorum = epoch_.site().quorums().quorum();
-  if (count(own, &Witness::is_intact) >= quorum) return !may_log_differ_from_peers();
+  if (count(own, &Witness::is_intact) >= quorum) return !may_hold_other_batches();
   const auto is_stranger = [](const Witness& peer) { return peer.is_intact && peer.has_not_heard; };
   return record_.reason() == wire::QUARANTINE_EMPTY && exchange_.chain().current().number == 0 &&
          count(own, is_stranger) >= std::max(quorum - 1, 1U);
 }
 
 // Peers that lost their disks before another site had heard from them count as a new site, and use
-// the log's sequence numbers again. Such peers have never heard from this server.
-bool Quarantine::may_log_differ_from_peers() const {
+// its sequence numbers again. Only peers that still know this server can rule that out.
+bool Quarantine::may_hold_other_batches() const {
   const auto knows_it = [](const Witness& peer) { return peer.is_intact && !peer.has_not_heard; };
-  return has_log_ && count(epoch_.self.site, knows_it) < epoch_.site().quorums().one_correct();
+  return has_batches_ && count(epoch_.self.site, knows_it) < epoch_.site().quorums().one_correct();
 }
 
 bool Quarantine::is_site_known() const {

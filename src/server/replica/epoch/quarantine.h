@@ -74,7 +74,7 @@ class Quarantine {
   bool is_silent(SiteId site) const;
   bool other_sites_attest(bool Witness::*fact) const;
   bool is_site_intact() const;
-  bool may_log_differ_from_peers() const;
+  bool may_hold_other_batches() const;
   bool is_site_known() const;
 
   const ordering::EpochConfig& epoch_;
@@ -88,7 +88,7 @@ class Quarantine {
   bool is_unsaved_ = false;
   bool is_blank_ = false;
   bool has_run_ = false;
-  bool has_log_ = false;  // The store holds ordering records or a snapshot of this epoch.
+  bool has_batches_ = false;  // The store's log or snapshot holds batches of this epoch.
   std::uint32_t rounds_ = 0;
   std::map<ServerId, Witness> witnesses_;
   std::set<SiteId> gone_;

@@ -61,9 +61,9 @@ class QuarantineTest : public ::testing::Test {
     step::layout::put_own_life({}, batch);
     (void)store_.write(batch, true);
   }
-  void leave_a_log() {
+  void leave_a_record(Sequence sequence) {
     storage::WriteBatch batch;
-    step::layout::put_record({.sequence = 1, .kind = 1, .data = "batch"}, batch);
+    step::layout::put_record({.sequence = sequence, .kind = 1, .data = "record"}, batch);
     (void)store_.write(batch, true);
   }
   void begin_next_epoch() {
@@ -209,8 +209,8 @@ TEST_F(QuarantineTest, PeersThatHaveNeverHeardFromItFreeNoCopy) {
   EXPECT_TRUE(holds());
 }
 
-TEST_F(QuarantineTest, ACopyWithALogDoesNotJoinPeersThatHaveBegunAgain) {
-  leave_a_log();
+TEST_F(QuarantineTest, ACopyWithBatchesDoesNotJoinPeersThatHaveBegunAgain) {
+  leave_a_record(/*sequence=*/1);
   start(/*restored=*/true);
   hear_peers({1, 2, 3}, kStranger);
   EXPECT_TRUE(holds());
@@ -221,8 +221,9 @@ TEST_F(QuarantineTest, ACopyWithALogDoesNotJoinPeersThatHaveBegunAgain) {
   EXPECT_FALSE(holds());
 }
 
-TEST_F(QuarantineTest, ACopyWithoutALogJoinsPeersThatHaveNeverHeardFromIt) {
+TEST_F(QuarantineTest, ACopyWithoutBatchesJoinsPeersThatHaveNeverHeardFromIt) {
   leave_trace_of_a_run();
+  leave_a_record(/*sequence=*/0);  // Every start records its view.
   start(/*restored=*/true);
   hear_peers({1, 2, 3}, kStranger);
   EXPECT_FALSE(holds());
