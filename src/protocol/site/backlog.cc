@@ -281,7 +281,7 @@ std::optional<agreement::FetchSnapshot> Backlog::on_timer(std::optional<View> co
   if (is_silent && !is_among(page_.skipped(), page_.asked())) {
     probe<"backlog turns away from a silent site">();
     page_.add_skipped(page_.asked());
-    page_.set_stalls(page_.stalls() - 1);  // The next site gets the whole wait.
+    page_.set_stalls(page_.stalls() - 1);  // This tick is not taken from the next turn.
   }
   if (is_refused || is_silent || page_.stalls() % page_.patience() == 0) {
     ask_next_site(core_view.value_or(page_.view()));

@@ -375,11 +375,31 @@ TEST_P(PbftSilence, CostsTheWholeWaitInVersion8) {
   application_.set_rules(8);
   Snapshot snapshot = save();
   snapshot.machine.mutable_backlog()->clear_heard();
+  snapshot.machine.mutable_backlog()->clear_asked_for();
   ASSERT_TRUE(load(snapshot));
   vote(2, kFirst + 9);
   tick(3);
   EXPECT_EQ(take_questions(), Questions());
   EXPECT_EQ(save().machine.backlog().heard_size(), 0);
+}
+
+TEST_P(PbftSilence, BeginsToCountWhenTheClusterIsRaisedToVersion9) {
+  application_.set_rules(8);
+  Snapshot snapshot = save();
+  snapshot.machine.mutable_backlog()->clear_heard();
+  snapshot.machine.mutable_backlog()->clear_asked_for();
+  ASSERT_TRUE(load(snapshot));
+  vote(1, kFirst + 9);
+  tick(2);
+  EXPECT_EQ(take_questions(), Questions());
+
+  application_.set_rules(9);
+  vote(2, kFirst + 9);
+  tick();
+  EXPECT_EQ(take_questions(), (Questions{{2, kWanted}})) << "site 1 spoke only before the raise";
+  EXPECT_EQ(questions_after_answer_of(1), (Questions{{1, kFirst}}));
+  order(kFirst + 1, kFirst + 9);
+  expect_to_execute_up_to(kFirst + 9);
 }
 
 // --- in a site with trusted nodes
