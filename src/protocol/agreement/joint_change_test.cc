@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "protocol/agreement/progress_watch.h"
+#include "protocol/agreement/status_exchange.h"
 #include "protocol/agreement/testing/driver.h"
 
 namespace steward::agreement {
@@ -22,10 +23,10 @@ Options joint_options(Protocol protocol, bool is_site) {
   return options;
 }
 
-std::optional<Duration> timeout_in(const Actions& actions) {
+std::optional<Duration> timeout_in(const Actions& actions, TimerId timer = ProgressWatch::kTimer) {
   std::optional<Duration> after;
   for (const TimerChange& change : actions.timers) {
-    if (change.timer == ProgressWatch::kTimer) after = change.after;
+    if (change.timer == timer) after = change.after;
   }
   return after;
 }
@@ -209,6 +210,34 @@ TEST(EndingBackOff, ATimeoutStaysLongWhileWorkIsSlowAndShrinksInACalm) {
     peer.pass(8);
     EXPECT_EQ(peer.await_batch(0), factor * kFirstTimeout);
   }
+}
+
+// Site 1 is down, so the view needs site 3, which has once lost its state.
+TEST(EndingBackOff, AStalledLeaderSiteWaitsOnlyTwoShortTicksForOtherViewChanges) {
+  const Duration shortest = joint_options(Protocol::kPbft, true).status_interval;
+  JointPeer leader(Protocol::kPbft, true);
+  const auto tick = [&leader] { return leader.step(TimerFired{StatusExchange::kTimer}); };
+  leader.step(PeerReborn{3, {5, 0, "said by 3"}});
+  const auto leave_for = [&leader](View view) {
+    leader.hear_agreement(0, view);
+    for (const Send& send : leader.hear_agreement(3, view).sends) {
+      if (send.body.has_view_change()) leader.loop_back(send);
+    }
+  };
+  leave_for(1);
+  for (int i = 0; i < 5; ++i) tick();
+  ASSERT_EQ(timeout_in(tick(), StatusExchange::kTimer), 32 * shortest);
+
+  leave_for(2);
+  wire::AgreementMessage body;
+  body.mutable_view_change()->set_view(2);
+  leader.receive(0, body);
+  body.mutable_view_change()->set_since(5);
+  EXPECT_EQ(timeout_in(leader.receive(3, body), StatusExchange::kTimer), shortest);
+  EXPECT_EQ(timeout_in(tick(), StatusExchange::kTimer), shortest);
+  EXPECT_TRUE(leader.core().progress().changing);
+  tick();
+  EXPECT_FALSE(leader.core().progress().changing);
 }
 
 TEST(EndingBackOff, TheRaiseResetsATimeoutThatAnOlderVersionHasDoubled) {

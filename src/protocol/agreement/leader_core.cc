@@ -84,9 +84,10 @@ void LeaderCore::finish_step(Actions& actions) {
     normal_case_->propose_bound(actions);
     suspicion_.rearm(actions);
   }
-  if (rules_.has(Feature::kEndingBackOffs) && !exchange_.is_stuck(log_.committed())) {
-    exchange_.end_back_off();
-  }
+  // Doubled ticks would outlast the timeout of the view that this leader is about to make.
+  const bool needs_short_ticks =
+      !exchange_.is_stuck(log_.committed()) || view_changer_.awaits_other_view_changes();
+  if (rules_.has(Feature::kEndingBackOffs) && needs_short_ticks) exchange_.end_back_off();
   const bool needs_tick =
       status_.has_asked() || view_changer_.needs_tick() || batches_.needs_tick();
   exchange_.rearm(has_unfinished_work() || (options_.reliable && needs_tick), actions);

@@ -90,6 +90,12 @@ void ViewChanger::make_new_view(Actions& actions) {
   send_all(view_.announcement(), actions);
 }
 
+bool ViewChanger::awaits_other_view_changes() const {
+  return options_.quorums.byzantine && !view_.installed() && view_.is_leader() &&
+         ticks_changing_ < kTicksForOthers &&
+         store_.count_for(view_.number()) >= options_.quorums.quorum();
+}
+
 HeldNewView ViewChanger::choose_view_changes(bool from_all, Actions& actions) {
   HeldNewView new_view{view_.number(), options_.self, {}, {}, {}};
   const auto add = [&](const HeldViewChangePtr& held) {

@@ -50,6 +50,9 @@ class ViewChanger {
   // This installs and announces the view that this peer leads, once it can use a quorum of view
   // changes.
   void make_new_view(Actions& actions);
+  // This returns true if this leader holds a quorum of view changes, but cannot use them all until
+  // more ticks have passed.
+  bool awaits_other_view_changes() const;
 
   // This sends this peer's ViewChange or NewView to all peers again.
   void resend(Actions& actions) const;
