@@ -151,7 +151,8 @@ groups:
           summary: Too few sites of {{ $labels.cluster }} work, so it cannot order writes.
           description: >-
             Run `steward status`. Start the servers that are down, and repair the links between the
-            sites. The cluster continues by itself afterwards. See docs/recovery.md.
+            sites. The cluster then continues by itself, unless status says that it has stopped
+            after a loss or restore of disks. See docs/recovery.md.
 
       - alert: StewardSiteDown
         expr: steward:site:working == 0
@@ -161,7 +162,8 @@ groups:
           summary: Site {{ $labels.site }} has too few ready servers, or is cut off.
           description: >-
             Run `steward status`, and start the site's servers or repair its links. Meanwhile, move
-            its clients to another site's gateway. See docs/recovery.md#a-site-is-cut-off.
+            its clients to another site's gateway. If the site has lost its disks, status prints the
+            command that readmits it. See docs/recovery.md#a-site-is-cut-off.
 
       # Both gauges are 0 while nobody writes. In a site that works, a member that is not ready does
       # not count, because its updates may wait only there.
@@ -230,7 +232,8 @@ groups:
             runs, but is not ready.
           description: >-
             The page http://{{ $labels.instance }}/ready gives the reason. A state transfer ends by
-            itself. If /health fails too, check the disk and restart the process.
+            itself. For a server in quarantine, `steward status` says whether its site needs a
+            readmission. If /health fails too, check the disk and restart the process.
 
       - alert: StewardServerStuck
         expr: |
