@@ -104,6 +104,13 @@ enum class Feature : std::uint8_t {
   kInspectionCommands,
   kImportedRules,
   kSilentSources,
+  kUnstoredReads,
+  kUnchargedRebuilds,
+  kHiddenNames,
+  kPinnedScripts,
+  kExplicitRules,
+  kOtherRedisRules,
+  kFaithfulTitles,
   kCount,
 };
 
@@ -275,6 +282,15 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "Access rules can have the password hashes and the forms of Redis' ACL files."},
     {Feature::kSilentSources, 9,
      "A site that catches up does not wait long for batches from a site that is silent."},
+    {Feature::kUnstoredReads, 10, "The client table keeps no result of an ordered read."},
+    {Feature::kUnchargedRebuilds, 10,
+     "A full store accepts a cleanup that rebuilds the index of a collection."},
+    {Feature::kHiddenNames, 10, "SCAN reveals nothing about the names of keys that are hidden."},
+    {Feature::kPinnedScripts, 10, "An allowed SHA-1 digest admits only one source of a script."},
+    {Feature::kExplicitRules, 10, "The rule of a client key or of `default` cannot be deleted."},
+    {Feature::kOtherRedisRules, 10, "Access rules can have the words of other releases of Redis."},
+    {Feature::kFaithfulTitles, 10,
+     "The title of an update in the graph keeps its key's bytes, and shows what it leaves out."},
 }};
 
 // New clusters begin with these rules.

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cluster_case import ClusterError, LoadedCase, wait_for
 
 OLDEST_FORMAT = ord("4")
-NEWEST = 9  # of the rules
+NEWEST = 10  # of the rules
 
 
 class Rules(LoadedCase):
