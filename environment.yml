@@ -18,6 +18,7 @@ dependencies:
   - cli11
   - expat
   - fmt
+  - icu
   - libboost-headers >=1.81
   - libprotobuf
   - libsodium

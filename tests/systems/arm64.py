@@ -25,7 +25,7 @@ PACKAGE_OF_TOOL = {f"{TRIPLET}-g++": f"g++-{TRIPLET}", "qemu-aarch64": "qemu-use
 LIBRARIES = ["libcli11-dev", "libexpat1-dev", "libfmt-dev", "libjemalloc-dev", "liblz4-dev",
              "libmpfr-dev", "libprotobuf-dev", "librocksdb-dev", "libsodium-dev", "libspdlog-dev",
              "libssl-dev", "libtomlplusplus-dev", "nlohmann-json3-dev", "prometheus-cpp-dev",
-             "libzstd-dev", "zlib1g-dev"]
+             "libicu-dev", "libzstd-dev", "zlib1g-dev"]
 
 
 def run(*command: str | Path) -> str:
