@@ -4,7 +4,9 @@
 #include <toml++/toml.h>
 
 #include <fstream>
+#include <utility>
 
+#include "common/text_file.h"
 #include "config/address.h"
 #include "config/cluster_file.h"
 #include "config/nesting.h"
@@ -342,7 +344,7 @@ Result<config::ClusterFile> config::load_cluster_file(const std::string& path) {
   if (text.size() > kMaxFileBytes) {
     return bad_input(fmt::format("{}: larger than a cluster file may be (1 MiB)", path));
   }
-  return parse_cluster_file(text, path);
+  return parse_cluster_file(decode_text(std::move(text)), path);
 }
 
 Result<ClusterConfig> parse_cluster_config(const std::string& toml,

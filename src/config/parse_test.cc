@@ -377,6 +377,19 @@ TEST(Load, AFileThatIsNotThereOrTooLargeIsOneLine) {
   std::filesystem::remove(path);
 }
 
+TEST(Load, AFileMayBeSavedAsWindowsDoes) {
+  std::string wide = "\xff\xfe";
+  for (const char one : cluster()) wide += {one, '\0'};
+  const std::string path = testing::TempDir() + "/steward_windows.toml";
+  for (const std::string& file : {wide, "# Z\xfcrich\r\n" + cluster(), "\uFEFF" + cluster()}) {
+    std::ofstream(path, std::ios::binary) << file;
+    const auto config = load_cluster_config(path);
+    ASSERT_TRUE(config.ok()) << config.error().message;
+    EXPECT_EQ(to_toml(*config), to_toml(parsed(cluster())));
+  }
+  std::filesystem::remove(path);
+}
+
 std::string trusted_site(const std::string& keys) {
   return "name = \"x\"\nwide = \"paxos\"\nsite_faults = 0\n"
          "[[site]]\nname = \"a\"\nprotocol = \"trusted\"\n" +

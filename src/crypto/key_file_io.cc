@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "common/text_file.h"
 #include "crypto/group_keys.h"
 
 namespace steward::crypto {
@@ -213,6 +214,34 @@ Result<SecretBytes> read_public_file(const std::string& path) {
 }
 Result<SecretBytes> read_secret_file(const std::string& path) {
   return read_file(path, Readers::kFew);
+}
+
+SecretBytes decode_secret(BytesView file) {
+  Bytes text = decode_text(Bytes(file), TextKind::kSecret);
+  SecretBytes secret(text);
+  text.resize(text.capacity());  // Removing a byte order mark leaves bytes behind the end.
+  wipe(text);
+  return secret;
+}
+
+Result<SecretBytes> read_public_text(const std::string& path) {
+  const Result<SecretBytes> content = read_public_file(path);
+  if (!content) return content.error();
+  return decode_secret(content->view());
+}
+
+Result<SecretBytes> read_secret_text(const std::string& path) {
+  const Result<SecretBytes> content = read_secret_file(path);
+  if (!content) return content.error();
+  return decode_secret(content->view());
+}
+
+std::optional<std::string> blank_around(BytesView secret) {
+  for (const BytesView blank : {" ", "\t", "\r", "\v", "\f", "\u00a0"}) {
+    if (secret.starts_with(blank)) return "begins with a blank";
+    if (secret.ends_with(blank)) return "ends with a blank";
+  }
+  return std::nullopt;
 }
 
 }  // namespace steward::crypto

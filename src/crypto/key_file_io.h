@@ -2,6 +2,7 @@
 // secret ones read only when nobody else can.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "common/result.h"
@@ -33,5 +34,13 @@ Result<SecretBytes> read_public_file(const std::string& path);
 // Refuses a file that others may access. One that belongs to root may be read by its group, if that
 // is root's or one that this process has.
 Result<SecretBytes> read_secret_file(const std::string& path);
+
+// The text of a file with passwords, a passphrase or PEM, as TextKind::kSecret describes it.
+SecretBytes decode_secret(BytesView file);
+Result<SecretBytes> read_public_text(const std::string& path);
+Result<SecretBytes> read_secret_text(const std::string& path);
+
+// "begins with a blank" or "ends with a blank", if the secret does. An editor shows neither.
+std::optional<std::string> blank_around(BytesView secret);
 
 }  // namespace steward::crypto

@@ -45,10 +45,9 @@ bool usable(const ScryptCost& cost) {
          (cost.r > 1 || cost.n < 1 << 16) && 128 * cost.r * (cost.n + cost.p) <= kMaxKdfBytes;
 }
 
-Result<SecretBytes> derive_key(const FileSecret& secret, const ScryptCost& cost, BytesView salt) {
+Result<SecretBytes> derive_key(BytesView password, const ScryptCost& cost, BytesView salt) {
   STEWARD_CHECK(usable(cost));
   SecretBytes key = SecretBytes::zeros(kKeyBytes);
-  const BytesView password = secret.bytes.view();
   if (EVP_PBE_scrypt(password.data() == nullptr ? "" : password.data(), password.size(),
                      u8(salt.data()), salt.size(), cost.n, cost.r, cost.p, 2 * kMaxKdfBytes,
                      u8(key.data()), key.size()) == 1) {
@@ -82,6 +81,12 @@ std::uint32_t number_of(const json* value) {
 
 Bytes bytes_of(const json* value) { return from_hex(text_of(value)).value_or(Bytes()); }
 
+BytesView first_line_of(BytesView text) {
+  BytesView line = text.substr(0, text.find('\n'));
+  if (line.ends_with('\r')) line.remove_suffix(1);
+  return line;
+}
+
 }  // namespace
 
 // A protected file, taken apart and not yet believed.
@@ -99,6 +104,7 @@ struct SealedHeader {
 
  private:
   Status read(const json& header);
+  Result<OpenedFile> open_with(BytesView password) const;
 };
 
 Status SealedHeader::read(const json& header) {
@@ -157,7 +163,13 @@ Result<OpenedFile> SealedHeader::open(const FileSecret& secret) const {
     return bad_input(std::string("it was protected with a ") + name_of(kind) + ", not with a " +
                      name_of(secret.kind));
   }
-  Result<SecretBytes> derived = derive_key(secret, cost, salt);
+  Result<OpenedFile> opened = open_with(secret.bytes.view());
+  if (opened || !secret.undecoded) return opened;
+  return open_with(secret.undecoded->view());
+}
+
+Result<OpenedFile> SealedHeader::open_with(BytesView password) const {
+  Result<SecretBytes> derived = derive_key(password, cost, salt);
   if (!derived) return derived.error();
   const SealingKeyPtr key(new SealingKey(kind, cost, salt, std::move(*derived)));
   SecretBytes content = SecretBytes::zeros(sealed.size() - kTagBytes);
@@ -174,7 +186,7 @@ Result<OpenedFile> SealedHeader::open(const FileSecret& secret) const {
 
 SealingKeyPtr SealingKey::derive(const FileSecret& secret, ScryptCost cost) {
   Bytes salt = random_bytes(kSaltBytes);
-  Result<SecretBytes> key = derive_key(secret, cost, salt);
+  Result<SecretBytes> key = derive_key(secret.bytes.view(), cost, salt);
   return SealingKeyPtr(new SealingKey(secret.kind, cost, std::move(salt), std::move(key).value()));
 }
 
@@ -236,11 +248,14 @@ SecretBytes seal_with(const SealingKeyPtr& key, const SecretLabel& label, BytesV
 Result<FileSecretPtr> read_passphrase_file(const std::string& path) {
   const Result<SecretBytes> content = read_secret_file(path);
   if (!content) return content.error();
-  BytesView line = content->view().substr(0, content->view().find('\n'));
-  if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
+  const SecretBytes text = decode_secret(content->view());
+  const BytesView line = first_line_of(text.view());
+  const BytesView undecoded = first_line_of(content->view());
   if (line.empty()) return bad_input(path + " should hold a passphrase in its first line");
   if (line.size() > kMaxSecretBytes) return bad_input(path + " is too long for a passphrase");
-  return std::make_shared<const FileSecret>(FileSecret{SecretKind::kPassphrase, SecretBytes(line)});
+  return std::make_shared<const FileSecret>(
+      FileSecret{SecretKind::kPassphrase, SecretBytes(line),
+                 undecoded == line ? std::nullopt : std::optional(SecretBytes(undecoded))});
 }
 
 Result<FileSecretPtr> read_keyfile(const std::string& path) {

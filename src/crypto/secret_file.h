@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/result.h"
@@ -26,11 +27,14 @@ enum class SecretKind { kPassphrase, kKeyfile };
 struct FileSecret {
   SecretKind kind = SecretKind::kPassphrase;
   SecretBytes bytes;
+  // The first line of a passphrase file before it was decoded, if that differs. Releases before 0.6
+  // protected files with it, so it is tried second. It never protects a new file.
+  std::optional<SecretBytes> undecoded = std::nullopt;
 };
 using FileSecretPtr = std::shared_ptr<const FileSecret>;
 
-// The first line of a file, without its end; or a whole file of at least kMinKeyfileBytes. Refused
-// when others may access the file.
+// The first line of a file's text, without its end; or a whole file of at least kMinKeyfileBytes.
+// Refused when others may access the file.
 Result<FileSecretPtr> read_passphrase_file(const std::string& path);
 Result<FileSecretPtr> read_keyfile(const std::string& path);
 

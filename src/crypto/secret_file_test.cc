@@ -198,6 +198,23 @@ TEST_F(SecretFiles, PassphrasesAndKeyfilesAreReadFromPrivateFiles) {
   EXPECT_EQ(read_passphrase_file(path_).error().code, ErrorCode::kPermission);
 }
 
+TEST_F(SecretFiles, APassphraseFileOpensWhatItsTextOrItsBytesHaveProtected) {
+  const std::array<std::pair<Bytes, Bytes>, 2> files_and_first_lines = {
+      {{"\uFEFFhorse\r\n", "\uFEFFhorse"},
+       {Bytes("\xff\xfeh\0o\0r\0s\0e\0\r\0\n\0", 16), Bytes("\xff\xfeh\0o\0r\0s\0e\0\r\0", 14)}}};
+  for (const auto& [file, first_line] : files_and_first_lines) {
+    write(path_, file);
+    const FileSecretPtr secret = *read_passphrase_file(path_);
+    const Bytes of_0_5 = SealingKey::derive(*passphrase(first_line), kCheap)->seal(kLabel, "old");
+    EXPECT_EQ(open_sealed(of_0_5, *secret)->content.view(), "old");
+    const Bytes of_today = SealingKey::derive(*secret, kCheap)->seal(kLabel, "new");
+    EXPECT_EQ(open_sealed(of_today, *secret)->content.view(), "new");
+    EXPECT_EQ(open_sealed(of_today, *passphrase("horse"))->content.view(), "new");
+    EXPECT_FALSE(open_sealed(seal("other", "mule"), *secret).ok());
+    EXPECT_FALSE(open_sealed(seal("other", ""), *secret).ok());
+  }
+}
+
 // Who reads here: root with its own group.
 TEST_F(SecretFiles, AreReadByTheGroupsThatRootChose) {
   if (geteuid() != 0) GTEST_SKIP() << "only root gives files away";

@@ -6,6 +6,8 @@
 
 #include <memory>
 
+#include "common/text.h"
+#include "crypto/key_file_io.h"
 #include "process/group_keys_option.h"
 
 namespace steward::process {
@@ -64,6 +66,17 @@ Result<crypto::FileSecretPtr> as_secret(Result<crypto::SecretBytes> line) {
 Error too_short() {
   return bad_input("a passphrase needs at least " + std::to_string(crypto::kMinPassphraseBytes) +
                    " characters; five random words are good");
+}
+
+// Whether the text is UTF-8 without control characters other than tabs, and was decoded without
+// loss.
+bool can_be_typed(BytesView text) {
+  while (!text.empty()) {
+    const std::size_t size = text.front() == '\t' ? 1 : character_bytes(text);
+    if (size == 0 || text.starts_with("\uFFFD")) return false;
+    text.remove_prefix(size);
+  }
+  return true;
 }
 
 Result<crypto::FileSecretPtr> ask_passphrase(const std::string& path) {
@@ -140,7 +153,18 @@ Result<crypto::FileSecretPtr> ask_new_passphrase() {
 
 Result<crypto::FileSecretPtr> read_new_passphrase(const std::string& path) {
   auto secret = crypto::read_passphrase_file(path);
-  if (secret.ok() && (*secret)->bytes.size() < crypto::kMinPassphraseBytes) return too_short();
+  if (!secret) return secret;
+  const BytesView passphrase = (*secret)->bytes.view();
+  if (passphrase.size() < crypto::kMinPassphraseBytes) return too_short();
+  if (const auto blank = crypto::blank_around(passphrase)) {
+    return bad_input(path + ": the passphrase " + *blank +
+                     ", which you would have to type too: remove the blank");
+  }
+  if (!can_be_typed(passphrase)) {
+    return bad_input(path +
+                     ": the passphrase has bytes that cannot be typed: save the file as UTF-8, or "
+                     "use random bytes as a keyfile");
+  }
   return secret;
 }
 

@@ -22,7 +22,8 @@ void add_unlock_options(Verb verb, UnlockFlags& flags);
 crypto::Unlock make_unlock(const UnlockFlags& flags);
 
 // A passphrase for files to be protected, asked for twice on the terminal, or the first line of a
-// file. Refuses what is shorter than kMinPassphraseBytes.
+// file. Refuses what is shorter than kMinPassphraseBytes, and a line that differs invisibly from
+// what its author would type.
 Result<crypto::FileSecretPtr> ask_new_passphrase();
 Result<crypto::FileSecretPtr> read_new_passphrase(const std::string& path);
 

@@ -60,6 +60,11 @@ class Editing(CommandCase):
         self.command("AUTH", "ann", "open sesame")
         with self.assertRaisesRegex(ReplyError, "WRONGPASS"):
             self.command("AUTH", "ann", "sesame2")
+        file.write_bytes("sésame5\r\n".encode("utf-16"))
+        self.assertNotIn("blank", self.steward("acl set", words))
+        self.command("AUTH", "ann", "sésame5")
+        file.write_text("sesame6 \n")
+        self.assertIn("the password ends with a blank", self.steward("acl set", words))
         file.write_text("sesame3\nsesame4\n")
         self.assertIn("only line", self.steward("acl set", words, code=REFUSED))
         self.assertNotIn("sesame", self.cluster.log(0, 0))

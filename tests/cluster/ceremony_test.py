@@ -95,6 +95,24 @@ class Ceremony(Case):
                     "not protected any more")
         self.expect(self.verify(self.keys / "server-0-0"), OK, "all is well")
 
+    def test_the_typed_passphrase_opens_what_an_editors_file_protects(self):
+        folder = self.keys / "server-0-0"
+        file = self.secret_file("new", "")
+
+        def protect(content):
+            file.write_bytes(content)
+            return run("keys", "protect", folder / "server.key", "--passphrase-file", self.passphrase,
+                       "--new-passphrase-file", file)
+
+        for encoding in "utf-8-sig", "utf-16":
+            self.expect(protect(f"{SECRET}\r\n".encode(encoding)), OK)
+            self.expect(self.verify(folder, "--passphrase-file", self.passphrase), OK)
+        self.expect(protect(f"{SECRET} \n".encode()), BAD_INPUT, "ends with a blank")
+        self.expect(protect(f"\t{SECRET}\n".encode()), BAD_INPUT, "begins with a blank")
+        for content in (SECRET.encode("utf-16-le"), f"{SECRET}é".encode("cp1252"),
+                        SECRET.encode("utf-16") + b"\n"):
+            self.expect(protect(content), BAD_INPUT, "save the file as UTF-8")
+
     def test_a_cluster_runs_on_protected_keys(self):
         os.environ["STEWARD_PASSPHRASE_FILE"] = str(self.passphrase)
         self.addCleanup(os.environ.pop, "STEWARD_PASSPHRASE_FILE")

@@ -143,6 +143,14 @@ class GatewayFiles(unittest.TestCase):
         self.assertRegex(self.log(), r" W .*passwords:3: the password ends with a blank")
         self.assertNotIn("secret", self.log())
 
+    def test_files_in_utf_16(self):
+        self.put("passwords", "sésame\n")
+        for name in "passwords", "gateway.crt", "gateway.key", "ca":
+            file = self.files / name
+            file.write_text(file.read_text(), encoding="utf-16", newline="\r\n")
+        self.start("--password-file", "passwords")
+        self.assertEqual(self.ask(self.client("ann"), "AUTH sésame"), "+OK")
+
     def test_an_unusable_key_holds_back_no_other_file(self):
         self.put("passwords", "old\nnew\n")
         self.start("--password-file", "passwords")

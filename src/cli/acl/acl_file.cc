@@ -11,6 +11,7 @@
 #include "cli/acl/redis_commands.h"
 #include "cli/acl/typed_rule.h"
 #include "cli/out_file.h"
+#include "common/text_file.h"
 #include "crypto/key_file_io.h"
 #include "process/output.h"
 #include "service/access/rule_table.h"
@@ -26,8 +27,6 @@ constexpr std::size_t kMostAclMistakes = 20;
 
 BytesView without_margins(BytesView text) {
   constexpr BytesView kBlanks = " \t\r\n";
-  constexpr BytesView kUtf8Mark = "\xef\xbb\xbf";
-  if (text.starts_with(kUtf8Mark)) text.remove_prefix(kUtf8Mark.size());
   text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
@@ -40,8 +39,7 @@ Result<Bytes> read_acl_text(const std::string& path) {
   }
   const auto content = crypto::read_public_file(path);
   if (!content) return content.error();
-  Bytes text(content->view());
-  if (text.find('\0') < 4) return accountability::plain_text(std::move(text));
+  Bytes text = decode_text(Bytes(content->view()), TextKind::kByteStrings);
   if (without_margins(text).find('\n') == BytesView::npos && !text.ends_with("\r\n")) {
     std::ranges::replace(text, '\r', '\n');
   }
@@ -178,7 +176,10 @@ std::string loadable_words(kv::AccessRule rule, bool of_client) {
   return kv::describe_rule(rule, of_client);
 }
 
-bool is_saved_acl(BytesView start) { return without_margins(start).starts_with(kSavedAclHeading); }
+bool is_saved_acl(BytesView start) {
+  const Bytes text = decode_text(Bytes(start), TextKind::kByteStrings);
+  return without_margins(text).starts_with(kSavedAclHeading);
+}
 
 }  // namespace
 

@@ -68,15 +68,18 @@ Error mistake_in_word(BytesView word, std::size_t number, const Error& error) {
 }
 
 Result<std::string> read_user_password(const std::string& path) {
-  constexpr BytesView kByteOrderMark = "\xef\xbb\xbf";
-  const auto content = crypto::read_secret_file(path);
+  const auto content = crypto::read_secret_text(path);
   if (!content) return content.error();
   BytesView text = content->view();
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   while (text.ends_with('\n') || text.ends_with('\r')) text.remove_suffix(1);
   if (text.empty() || text.size() > kMaxUserPasswordBytes ||
       text.find_first_of(BytesView("\0\r\n", 3)) != BytesView::npos) {
     return bad_input(path + " must hold the password as its only line, in 1 to 512 bytes of UTF-8");
+  }
+  if (const auto blank = crypto::blank_around(text)) {
+    process::remark(
+        "warning: {}: the password {}, which is a part of it: remove it if you did not mean it\n",
+        path, *blank);
   }
   return std::string(text);
 }

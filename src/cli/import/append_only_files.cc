@@ -7,6 +7,7 @@
 #include <string>
 #include <system_error>
 
+#include "common/text_file.h"
 #include "gateway/resp.h"
 
 namespace steward::cli::importing {
@@ -15,7 +16,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kLargestManifest = 1 << 20;
-constexpr BytesView kByteOrderMark = "\xef\xbb\xbf";
 
 Result<std::vector<fs::path>> files_in(const fs::path& folder, BytesView prefix, BytesView suffix) {
   std::vector<fs::path> found;
@@ -88,7 +88,8 @@ Result<AppendOnlyFiles> find_files(const fs::path& path) {
 
 Result<AppendOnlyFiles> parse_manifest(const fs::path& path, BytesView text) {
   AppendOnlyFiles files{.base = {}, .manifest = path};
-  if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  const Bytes decoded = decode_text(Bytes(text), TextKind::kByteStrings);
+  text = decoded;
   for (int number = 1; !text.empty(); ++number) {
     const BytesView line = text.substr(0, text.find_first_of("\r\n"));
     text.remove_prefix(line.size());

@@ -14,6 +14,7 @@
 
 #include "cli/import/append_only_files.h"
 #include "cli/import/file_walk.h"
+#include "common/escapes.h"
 #include "common/wall_clock.h"
 
 namespace steward::cli::importing {
@@ -44,12 +45,6 @@ Result<OpenFile> open_file(const std::string& path) {
     return static_cast<std::size_t>(bytes);
   };
   return OpenFile{read, {facts.st_ino, facts.st_size, facts.st_mtim.tv_sec, facts.st_mtim.tv_nsec}};
-}
-
-std::string shell_word(const std::filesystem::path& path) {
-  std::string word = "'";
-  for (const char one : path.string()) word += one == '\'' ? "'\\''" : std::string(1, one);
-  return word + "'";
 }
 
 // The header of an RDB preamble has one of these fields with the value 1.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/escapes.h"
 #include "service/request/reply.h"
 #include "service/request/words.h"
 
@@ -15,18 +16,6 @@ Error bad_address(const char* fault) {
   return bad_input(fmt::format(
       "the source's address {}; write redis://[USER@]HOST[:PORT][/DATABASE], or rediss:// for TLS",
       fault));
-}
-
-// A percent sign that begins no escape stands for itself.
-Bytes percent_decoded(BytesView text) {
-  Bytes plain;
-  while (!text.empty()) {
-    const auto byte =
-        text[0] == '%' && text.size() > 2 ? from_hex(text.substr(1, 2)) : std::nullopt;
-    plain += byte ? byte->front() : text[0];
-    text.remove_prefix(byte ? 3 : 1);
-  }
-  return plain;
 }
 
 void take_login(BytesView login, RedisAddress& address) {

@@ -10,6 +10,7 @@
 #include "cli/client/presentable.h"
 #include "cli/install/metrics_plan.h"
 #include "cli/install/tar.h"
+#include "common/escapes.h"
 #include "crypto/key_file_io.h"
 #include "crypto/key_files.h"
 #include "crypto/sha256.h"
@@ -70,14 +71,6 @@ void take_tar_member(const TarMember& member, HostArchive& archive,
   if (is_setting && !party.is_client()) party.environment = member.content;
   if (!is_setting && is_key_file_name(path.filename()))
     party.keys[path.filename()] = member.content;
-}
-
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](char c) { return c == '/' || crypto::is_key_name(std::string(1, c)); };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
 }
 
 std::vector<TarMember> tar_members_of(const HostArchive& archive) {

@@ -11,6 +11,7 @@
 #include <set>
 #include <sstream>
 
+#include "common/text_file.h"
 #include "config/address.h"
 #include "crypto/key_file_io.h"
 #include "crypto/key_files.h"
@@ -149,7 +150,7 @@ Party gateway_party(const std::string& client, const std::string& site, std::uin
 }
 
 Result<epochs::Chain> first_epoch_from(const std::string& cluster_file, BytesView public_keys) {
-  const auto config = parse_cluster_config(cluster_file, "cluster.toml");
+  const auto config = parse_cluster_config(decode_text(cluster_file), "cluster.toml");
   if (!config) return config.error();
   auto keys = crypto::load_cluster_keys(MemoryFile(public_keys).path());
   if (!keys) return bad_input("cluster.pub is missing or damaged (" + keys.error().message + ")");

@@ -13,7 +13,6 @@ namespace {
 constexpr std::size_t kMaxPasswords = 1000;
 constexpr std::size_t kMaxPasswordBytes = 512;  // as in Redis
 constexpr BytesView kBlanks = " \t\r\v\f";
-constexpr BytesView kUtf8Mark = "\xef\xbb\xbf";
 
 bool is_comment(BytesView line) {
   const std::size_t first = line.find_first_not_of(kBlanks);
@@ -37,8 +36,13 @@ Result<Passwords> Passwords::read(const std::string& path) {
 }
 
 Result<Passwords> Passwords::parse(BytesView text, const std::string& source_name) {
-  if (text.starts_with(kUtf8Mark)) text.remove_prefix(kUtf8Mark.size());
-  if (text.find('\0') != BytesView::npos) {
+  const crypto::SecretBytes decoded = crypto::decode_secret(text);
+  const bool is_wide = text.find('\0') != BytesView::npos;
+  text = decoded.view();
+  // What a shell appends to a file in UTF-16 is decoded as a last line without an end. A single
+  // appended newline would thus become a password that anybody can guess.
+  const bool may_be_mixed = is_wide && text.find('\n') != BytesView::npos && !text.ends_with('\n');
+  if (may_be_mixed || text.find('\0') != BytesView::npos) {
     return bad_input(source_name + " is not a text in UTF-8: save it as one, a password a line");
   }
   Passwords passwords;
@@ -62,8 +66,7 @@ Result<Passwords> Passwords::parse(BytesView text, const std::string& source_nam
 }
 
 Status Passwords::add_line(BytesView line, const std::string& place) {
-  const std::size_t first = line.find_first_not_of(kBlanks);
-  if (first == BytesView::npos) return {};
+  if (line.find_first_not_of(kBlanks) == BytesView::npos) return {};
   if (is_comment(line)) {
     if (looks_like_password(line)) {
       warnings_.push_back(place +
@@ -72,10 +75,9 @@ Status Passwords::add_line(BytesView line, const std::string& place) {
     }
     return {};
   }
-  if (first > 0 || kBlanks.find(line.back()) != BytesView::npos) {
-    warnings_.push_back(
-        place + ": the password " + (first > 0 ? "begins" : "ends") +
-        " with a blank, which clients must send too: remove it if you did not mean it");
+  if (const auto blank = crypto::blank_around(line)) {
+    warnings_.push_back(place + ": the password " + *blank +
+                        ", which clients must send too: remove it if you did not mean it");
   }
   const bool is_escaped = line.starts_with('\\') && is_comment(line.substr(1));
   const BytesView password = line.substr(is_escaped ? 1 : 0);

@@ -15,8 +15,10 @@ std::string error_of(BytesView text) {
 }
 
 TEST(Passwords, AreTheLinesOfAFileHoweverItIsWritten) {
-  for (const BytesView text : {BytesView("old one\nnew"), BytesView("old one\nnew\n"),
-                               BytesView("\xef\xbb\xbfold one\r\n\r\nnew\r\n")}) {
+  for (const BytesView text :
+       {BytesView("old one\nnew"), BytesView("old one\nnew\n"),
+        BytesView("\xef\xbb\xbfold one\r\n\r\nnew\r\n"),
+        BytesView("\xff\xfeo\0l\0d\0 \0o\0n\0e\0\r\0\n\0n\0e\0w\0\n\0", 28)}) {
     const auto passwords = Passwords::parse(text, "file");
     ASSERT_TRUE(passwords.ok()) << passwords.error().message;
     EXPECT_EQ(passwords->size(), 2U);
@@ -25,6 +27,13 @@ TEST(Passwords, AreTheLinesOfAFileHoweverItIsWritten) {
       EXPECT_FALSE(passwords->accept(wrong)) << wrong;
     }
   }
+}
+
+TEST(Passwords, AreBytesUnlessTheFileNamesItsEncoding) {
+  const auto passwords = Passwords::parse("caf\xe9\na\rb\n", "file");
+  ASSERT_TRUE(passwords.ok()) << passwords.error().message;
+  for (const char* right : {"caf\xe9", "a\rb"}) EXPECT_TRUE(passwords->accept(right)) << right;
+  for (const char* wrong : {"café", "a", "b"}) EXPECT_FALSE(passwords->accept(wrong)) << wrong;
 }
 
 TEST(Passwords, CommentsAndBlankLinesAreNone) {
@@ -76,8 +85,10 @@ TEST(Passwords, WhatHoldsNoneIsRefused) {
               "file holds no password: write one into it, and put a backslash before it if it "
               "starts with #");
   }
-  EXPECT_EQ(error_of(BytesView("\xff\xfep\0w\0", 6)),
-            "file is not a text in UTF-8: save it as one, a password a line");
+  const Bytes wide("\xff\xfep\0w\0\n\0", 8);
+  for (const Bytes& text : {wide.substr(2), wide + "\n", wide + "\r\n", wide + "appended\n"}) {
+    EXPECT_EQ(error_of(text), "file is not a text in UTF-8: save it as one, a password a line");
+  }
   EXPECT_EQ(error_of("a\n" + Bytes(513, 'x')), "file:2: a password has at most 512 bytes");
   EXPECT_EQ(error_of(Bytes(512, 'x')), "no error");
   Bytes many;

@@ -76,7 +76,7 @@ Status use_each(BIO* bio, const std::string& path, const std::function<bool(X509
 
 // The server's own certificate comes first, then those of its issuers.
 Status use_certificates(SSL_CTX* context, const std::string& path) {
-  const auto content = crypto::read_public_file(path);
+  const auto content = crypto::read_public_text(path);
   if (!content) return content.error();
   const Bio bio = memory_of(content->view());
   const Certificate own(PEM_read_bio_X509_AUX(bio.get(), nullptr, nullptr, nullptr));
@@ -95,7 +95,7 @@ Status use_certificates(SSL_CTX* context, const std::string& path) {
 }
 
 Status use_key(SSL_CTX* context, const TlsFiles& files) {
-  const auto content = crypto::read_secret_file(files.key);
+  const auto content = crypto::read_secret_text(files.key);
   if (!content) return content.error();
   bool asked = false;
   const Key key(
@@ -190,7 +190,7 @@ void warn_if_signed_by_other(X509_CRL* list, const std::vector<Certificate>& aut
 // A damaged list is an error only if `is_reload`, because earlier releases started with such a
 // file.
 Status read_authority(SSL_CTX* context, const std::string& path, bool is_reload) {
-  const auto content = crypto::read_public_file(path);
+  const auto content = crypto::read_public_text(path);
   if (!content) return content.error();
   const AuthorityFile file = separate_lists(content->view());
   X509_STORE* store = SSL_CTX_get_cert_store(context);
