@@ -7,7 +7,7 @@
 #include "accountability/import/import_log.h"
 #include "accountability/import/import_sbom.h"
 #include "accountability/import/package_index.h"
-#include "accountability/import/plain_text.h"
+#include "common/text_file.h"
 #include "fuzz/input.h"
 
 using namespace steward;
@@ -32,7 +32,7 @@ Result<Catalogue> read_folder(fuzz::Input& input) {
 Result<Catalogue> read_any(fuzz::Input& input) {
   const std::uint8_t kind = input.u8();
   if (kind == 'f') return read_folder(input);
-  const Bytes text = plain_text(Bytes(input.take(1 << 16)));
+  const Bytes text = decode_text(Bytes(input.take(1 << 16)));
   const Bytes half = text.substr(0, text.size() / 2);
   if (kind == 'd') return built(read_debian(std::vector<DebianFile>{{"file", 0, text}}));
   if (kind == 'r') {

@@ -253,12 +253,13 @@ Client Draft::client_named(const std::string& name) {
 ItemIndex Draft::add_package(std::string_view package, std::string_view version,
                              std::string_view suffix, std::string_view client,
                              std::string_view role, std::uint32_t release) {
-  package = package.substr(0, kMaxNameBytes);
-  version = version.substr(0, kMaxNameBytes);
+  // One byte beyond the limit stays, so that the importer sees what is too long, and refuses it.
+  package = package.substr(0, kMaxNameBytes + 1);
+  version = version.substr(0, kMaxNameBytes + 1);
   origin = Origin::kPackages;
   Entry& entry = entries.emplace_back();
-  entry.name =
-      clean_name(fmt::format("{}{}{}{}", package, version.empty() ? "" : "=", version, suffix));
+  entry.name = only_characters(
+      fmt::format("{}{}{}{}", package, version.empty() ? "" : "=", version, suffix));
   entry.client = client_named(
       clean_name(client.empty() ? fmt::format("(no {}: {})", role, entry.name) : client));
   entry.release = release;

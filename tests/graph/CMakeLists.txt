@@ -1,5 +1,5 @@
 # `steward graph` as people call it.
-foreach(program graph_tool impact links lists misses)
+foreach(program graph_tool impact links lists misses refusals)
   string(REPLACE graph_ "" name ${program})
   add_test(NAME graph.${name}
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${program}_test.py $<TARGET_FILE:steward>)

@@ -1,30 +1,29 @@
 #include "accountability/import/alias.h"
 
+#include <sodium.h>
+
 #include <algorithm>
-#include <charconv>
 #include <vector>
 
 #include "accountability/catalogue.h"
 #include "accountability/import/plain_text.h"
+#include "common/escapes.h"
+#include "common/text.h"
 
 namespace steward::accountability {
 namespace {
 
 constexpr std::size_t kLeastChecksumDigits = 32;
 
-std::optional<Bytes> from_base64(std::string_view text) {
-  constexpr std::string_view kDigits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  Bytes out;
-  std::size_t bits = 0;
-  unsigned count = 0;
-  for (const char c : text.substr(0, text.find('='))) {
-    const std::size_t digit = kDigits.find(c);
-    if (digit == std::string_view::npos) return std::nullopt;
-    bits = bits << 6 | digit;
-    count += 6;
-    if (count >= 8) out += static_cast<char>(bits >> (count -= 8));
-  }
+// Empty if the text is not Base64. The padding is optional.
+Bytes from_base64(std::string_view text) {
+  text = text.substr(0, text.find('='));
+  Bytes out(text.size(), '\0');
+  std::size_t size = 0;
+  const int failed = sodium_base642bin(reinterpret_cast<unsigned char*>(out.data()), out.size(),
+                                       text.data(), text.size(), nullptr, &size, nullptr,
+                                       sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
+  out.resize(failed == 0 ? size : 0);
   return out;
 }
 
@@ -44,19 +43,6 @@ std::size_t colon_before_version(std::string_view word, std::size_t begin) {
 }
 
 }  // namespace
-
-std::string percent_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned code = 0;
-    const char* const digits = text.data() + i + 1;
-    const bool is_encoded = text[i] == '%' && i + 2 < text.size() &&
-                            std::from_chars(digits, digits + 2, code, 16).ptr == digits + 2;
-    out += is_encoded ? static_cast<char>(code) : text[i];
-    if (is_encoded) i += 2;
-  }
-  return out;
-}
 
 std::optional<PackageUrl> parse_purl(std::string_view text) {
   if (!is_same_word(take_until(text, ':'), "pkg")) return std::nullopt;
@@ -109,7 +95,7 @@ std::optional<Alias> parse_cpe(std::string_view text) {
 std::optional<Alias> parse_checksum(std::string_view text) {
   std::string digits = lower(trim(text.substr(text.rfind(':') + 1)));
   if (digits.starts_with("sha") && digits.find('-') != std::string::npos) {
-    digits = to_hex(from_base64(text.substr(text.find('-') + 1)).value_or(""));
+    digits = to_hex(from_base64(text.substr(text.find('-') + 1)));
   }
   const bool is_hex = digits.find_first_not_of("0123456789abcdef") == std::string::npos;
   const bool is_made_up = digits.find_first_not_of('0') == std::string::npos;
@@ -118,8 +104,11 @@ std::optional<Alias> parse_checksum(std::string_view text) {
 }
 
 void add_alias(std::string& aliases, const Alias& alias) {
-  if (!alias.name.empty())
-    aliases += clean_name(alias.name) + "\t" + clean_name(alias.version) + "\n";
+  // One byte beyond the limit stays, so that limit_names() sees what is too long.
+  const auto clean = [](std::string_view text) {
+    return only_characters(text.substr(0, kMaxNameBytes + 1));
+  };
+  if (!alias.name.empty()) aliases += clean(alias.name) + "\t" + clean(alias.version) + "\n";
 }
 
 AliasView take_alias(std::string_view& aliases) {

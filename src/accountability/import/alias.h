@@ -39,8 +39,6 @@ std::optional<Alias> parse_cpe(std::string_view text);
 // HEX, ALGORITHM:HEX, or npm's ALGORITHM-BASE64. Not what is too short to mean one thing.
 std::optional<Alias> parse_checksum(std::string_view text);
 
-std::string percent_decoded(std::string_view text);
-
 // Aliases are kept as one text: a line each, with a tab before the version.
 void add_alias(std::string& aliases, const Alias& alias);
 

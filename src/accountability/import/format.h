@@ -17,7 +17,7 @@ enum class Format {
   kNpmLock,
 };
 
-// Of a plain_text(). Looks no further than it has to, so the file may still be damaged.
+// Of a decode_text(). Looks no further than it has to, so the file may still be damaged.
 Format format_of(std::string_view text);
 
 }  // namespace steward::accountability

@@ -12,6 +12,7 @@
 #include "accountability/import/alias.h"
 #include "accountability/import/debian_paragraph.h"
 #include "accountability/import/debian_version.h"
+#include "accountability/import/name_limit.h"
 #include "accountability/import/plain_text.h"
 
 namespace steward::accountability {
@@ -133,6 +134,10 @@ class Release {
     const ItemIndex item =
         draft_.add_package(name, version, suffix_, maintainer, "maintainer", number_);
     facts_of(item).ecosystem = "deb";
+    if (maintainer.size() > kMaxNameBytes) {  // It is shortened, which limit_names() counts.
+      add_alias(facts_of(item).aliases,
+                {"client:" + std::string(maintainer.substr(0, kMaxNameBytes)), ""});
+    }
     return item;
   }
 
@@ -435,7 +440,11 @@ Result<Draft> read_debian(std::span<const DebianFile> files) {
     }
     const std::string suffix = files.back().release > 0 ? fmt::format("@{}", number + 1) : "";
     auto release = std::make_unique<Release>(std::move(packages), number, suffix, draft);
+    const auto first = static_cast<ItemIndex>(draft.entries.size());
     if (Status status = release->add(before.get()); !status) return status.error();
+    if (const Status fits = limit_names(draft, first, draft.notes.files.back()); !fits) {
+      return Error{fits.error().code, "in the Debian lists, " + fits.error().message};
+    }
     before = std::move(release);
   }
   return draft;

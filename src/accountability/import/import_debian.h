@@ -26,7 +26,7 @@ namespace steward::accountability {
 struct DebianFile {
   std::string name;           // for messages
   std::uint32_t release = 0;  // from 0; files of one release stand together, the oldest first
-  Bytes text;                 // a plain_text()
+  Bytes text;                 // from decode_text()
 };
 
 // Items are called NAME=VERSION, with more than one release NAME=VERSION@RELEASE, counted from 1.

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "accountability/import/json_excerpt.h"
+#include "accountability/import/name_limit.h"
 #include "accountability/import/plain_text.h"
 
 namespace steward::accountability {
@@ -152,6 +153,8 @@ class Reader {
  public:
   Status add(const Line& line) {
     if (line.id.empty() || line.client.empty()) return bad_input("id or client is missing");
+    if (Status fits = check_name_length(line.id); !fits) return fits;
+    if (Status fits = check_name_length(line.client); !fits) return fits;
     if (out_.items.size() >= kMaxItems) {
       return Error{ErrorCode::kTooLarge, fmt::format("more than {} updates", kMaxItems)};
     }

@@ -20,7 +20,7 @@ namespace steward::accountability {
 
 struct LogFile {
   std::string name;  // for messages
-  Bytes text;        // a plain_text()
+  Bytes text;        // from decode_text()
 };
 
 bool is_log_header(std::string_view line);  // of CSV

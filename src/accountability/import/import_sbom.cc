@@ -7,6 +7,7 @@
 #include <set>
 
 #include "accountability/import/alias.h"
+#include "accountability/import/name_limit.h"
 #include "accountability/import/plain_text.h"
 #include "accountability/import/sbom_items.h"
 #include "accountability/import/version.h"
@@ -248,6 +249,16 @@ Result<Draft> read_sboms(std::vector<SbomFile> files, bool are_releases) {
     sbom->notes.name = files[i].name;
     items.emplace_back(std::move(*sbom), files.size() > 1 ? fmt::format("@{}", i + 1) : "",
                        are_releases ? i : 0, draft);
+    SbomItems& added = items.back();
+    if (added.first() == added.end()) {
+      return bad_input(
+          fmt::format("{} holds nothing when it is read as {}: check that it is the right file, or "
+                      "leave it out",
+                      files[i].name, added.notes().format));
+    }
+    if (const Status fits = limit_names(draft, added.first(), added.notes()); !fits) {
+      return Error{fits.error().code, files[i].name + ": " + fits.error().message};
+    }
   }
   if (Status status = SbomLinker(items, draft).run(are_releases); !status) return status.error();
   draft.notes.are_files_numbered = files.size() > 1;

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 
+#include "accountability/import/alias.h"
 #include "accountability/import/debian_version.h"
 #include "accountability/import/import_debian.h"
 #include "accountability/import/import_log.h"
 #include "accountability/import/import_sbom.h"
-#include "accountability/import/plain_text.h"
+#include "common/text_file.h"
 
 namespace steward::accountability {
 namespace {
@@ -227,6 +228,15 @@ TEST(ImportSbom, ASpdxPackageRestsOnItsFiles) {
   EXPECT_EQ(tainted_if(*catalogue, "app.c"), (Names{"app", "app.c"}));
 }
 
+TEST(ImportSbom, AChecksumInBase64IsTheOneInHexadecimal) {
+  for (const char* text :
+       {"sha1-qZk+NkcGgWq6PiVxeFDCbJzQ2J0=", "sha1-qZk+NkcGgWq6PiVxeFDCbJzQ2J0"}) {
+    EXPECT_EQ(parse_checksum(text).value_or(Alias()).name,
+              "sum:a9993e364706816aba3e25717850c26c9cd0d89d");
+  }
+  EXPECT_FALSE(parse_checksum("sha1-qZk+NkcGgWq6PiVxeFDCbJzQ2J0*"));
+}
+
 TEST(ImportSbom, RefusesOtherDocuments) {
   for (const char* text :
        {"", "[]", "{}", "null", "{\"bomFormat\": 7}", "{\"bomFormat\"",
@@ -240,9 +250,9 @@ TEST(ImportSbom, RefusesOtherDocuments) {
 
 TEST(ImportLog, ReadsCsvAndJsonLinesAlike) {
   const auto csv =
-      read_log({"log.csv", plain_text("\xef\xbb\xbfid,client,time,dependencies\n"
-                                      "a,sensor1,1,\n\"b\",sensor2,,\r\nmap,office,7,\n\n"
-                                      "go,office,9,\"a map | b map\"\n")});
+      read_log({"log.csv", decode_text("\xef\xbb\xbfid,client,time,dependencies\n"
+                                       "a,sensor1,1,\n\"b\",sensor2,,\r\nmap,office,7,\n\n"
+                                       "go,office,9,\"a map | b map\"\n")});
   ASSERT_TRUE(csv) << csv.error().message;
   const auto json = read_log({"log.jsonl",
                               "{\"id\": \"a\", \"client\": \"sensor1\", \"time\": 1}\n"

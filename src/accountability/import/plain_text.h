@@ -1,5 +1,4 @@
-// Files as editors, spreadsheets and Windows save them, and the few things that all importers do
-// with text.
+// The few things that all importers do with text.
 #pragma once
 
 #include <string>
@@ -10,10 +9,6 @@
 #include "common/result.h"
 
 namespace steward::accountability {
-
-// UTF-8 without a byte order mark, each line ended by '\n' alone. Takes that, UTF-16 and UTF-32;
-// bytes that are no UTF-8 are read as Windows-1252.
-Bytes plain_text(Bytes file);
 
 std::string_view trim(std::string_view text);
 std::string lower(std::string_view text);                   // of ASCII letters

@@ -8,6 +8,7 @@
 #include "accountability/import/json_excerpt.h"
 #include "accountability/import/plain_text.h"
 #include "accountability/import/sbom.h"
+#include "common/escapes.h"
 
 namespace steward::accountability {
 namespace {

@@ -148,7 +148,8 @@ void SbomItems::add_items(const std::string& suffix, std::uint32_t release) {
       ++draft_.notes.duplicates;
     }
     if (all[i].package != one.package) add_alias(all[i].aliases, {all[i].package, one.version});
-    if (all[i].supplier != one.supplier && !all[i].supplier.empty()) {
+    const bool is_shortened = all[i].supplier.size() > kMaxNameBytes;  // limit_names() counts it.
+    if ((all[i].supplier != one.supplier && !all[i].supplier.empty()) || is_shortened) {
       add_alias(all[i].aliases, {"client:" + all[i].supplier, ""});
     }
     add_maven_aliases(all[i]);

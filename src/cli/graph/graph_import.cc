@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "accountability/import/foreign_format.h"
 #include "accountability/import/import_debian.h"
 #include "accountability/import/import_log.h"
 #include "accountability/import/import_sbom.h"
@@ -50,6 +51,7 @@ std::optional<std::string> command_to_unpack(std::string_view text) {
 
 // What --format says counts where the file does not tell, so that its reader says what is wrong.
 Result<Format> format_for(const std::string& path, std::string_view text, const std::string& said) {
+  if (const auto advice = advice_on_foreign_format(path, text)) return bad_input(*advice);
   if (said == "debian") return Format::kDebian;
   if (said == "csv") return Format::kLog;
   const Format found = format_of(text);
@@ -67,9 +69,12 @@ Result<Format> format_for(const std::string& path, std::string_view text, const 
     const auto read = json_excerpt(text, kNothing);
     if (!read) return Error{read.error().code, path + ": " + read.error().message};
   }
+  if (trim(text).empty()) {
+    return bad_input(path + " holds nothing: check that it is the right file, or leave it out");
+  }
   return bad_input(path +
-                   (trim(text).empty() ? " holds nothing" : " is in no format that is known") +
-                   ": see `steward graph import --help`, or name it with --format");
+                   " is in no format that is known: name one of those in `steward graph import "
+                   "--help` with --format, or make an SBOM of the project and import that");
 }
 
 Result<std::vector<InputFile>> read_files(const GraphImportFlags& flags, std::uint64_t room) {
@@ -240,7 +245,8 @@ void add_graph_import(process::Verb graph, int& exit_code) {
       "  npm         package-lock.json\n"
       "  debian      Packages and Sources lists, and dpkg's status file\n"
       "  csv         an ordered log of updates, as CSV or JSON lines\n"
-      "One import can mix files of the first three formats.");
+      "One import can mix files of the first three formats. For any other lock file,\n"
+      "make an SBOM first. An SBOM that yields no item is refused.");
   verb.add_option("--format", flags->format,
                   "Format of files that are not detected. 'debian' implies --release")
       .one_of({"debian", "cyclonedx", "spdx", "npm", "csv"});

@@ -13,7 +13,7 @@
 #include <system_error>
 #include <utility>
 
-#include "accountability/import/plain_text.h"
+#include "common/text_file.h"
 
 namespace steward::cli {
 namespace {
@@ -127,7 +127,7 @@ Result<Bytes> read_input(const std::string& path, std::uint64_t& room) {
         fmt::format("{} holds more text than the {} MiB that there is room for", path, room >> 20)};
   }
   room -= size;
-  return accountability::plain_text(std::move(text));
+  return decode_text(std::move(text));
 }
 
 }  // namespace steward::cli

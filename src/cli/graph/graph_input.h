@@ -10,7 +10,7 @@
 
 namespace steward::cli {
 
-// As accountability::plain_text() gives it. Takes its size, decompressed, from `room`; kTooLarge if
+// As decode_text() gives it. Takes its size, decompressed, from `room`; kTooLarge if
 // that is not enough.
 Result<Bytes> read_input(const std::string& path, std::uint64_t& room);
 
