@@ -4,7 +4,7 @@ add_library(steward_verbs OBJECT
   cluster/gateway_monitor.cc cluster/gone.cc cluster/init.cc cluster/maxmemory.cc
   cluster/budget.cc
   cluster/new_cluster.cc cluster/ready.cc cluster/rules.cc cluster/scripts.cc cluster/server.cc
-  cluster/stopped_cluster.cc cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc
+  snapshot/site_choice.cc cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc
   graph/advisory_columns.cc graph/advisory_prose.cc
   graph/archived_graph.cc graph/curve.cc graph/exported_updates.cc
   graph/graph.cc graph/graph_archive.cc graph/graph_ask.cc graph/graph_bad.cc graph/graph_doubts.cc
@@ -79,7 +79,7 @@ steward_test(cli
     status/server_lists_test.cc status/status_table.cc status/status_table_test.cc
     status/catch_up_status.cc status/catch_up_status_test.cc
     status/readmission_status.cc status/readmission_status_test.cc
-    cluster/stopped_cluster.cc cluster/stopped_cluster_test.cc snapshot/signing_epoch_test.cc
+    snapshot/signing_epoch_test.cc
     reconfigure/key_backups.cc reconfigure/key_backups_test.cc
     status/build_status.cc status/build_status_test.cc status/wide_links.cc status/wide_links_test.cc
     cluster/lead_target.cc cluster/lead_target_test.cc

@@ -122,16 +122,16 @@ class Backups(CommandCase):
         self.steward("acl set", "--user default off")
         for words in ("~a:* +@all", "%W~* +@all", "~* +@all -scan", "~* +@all -pexpiretime"):
             self.steward("acl set", f"--key app -- reset {words}")
-            self.assertIn("NOPERM", self.steward("backup", "--out copy", "app", code=REFUSED))
+            self.assertIn("NOPERM", self.steward("backup", "--key-by-key --out copy", "app", code=REFUSED))
             self.assertFalse((self.directory / "copy").exists())
         self.steward("acl set", "--key app -- reset %R~* +@read")
-        self.assertIn("2 keys are copied", self.steward("backup", "--out copy", "app"))
+        self.assertIn("2 keys are copied", self.steward("backup", "--key-by-key --out copy", "app"))
 
     def test_a_rule_changes_during_a_backup(self):
         self.command("MSET", *(word for key in range(2500) for word in (key, "v" * 100)))
         for change, code, said in (("--user ann on", 0, b"2500 keys are copied"),
                                    ("--key app ~none +@all", REFUSED, b"read all keys")):
-            with subprocess.Popen(self.command_line("backup", client="app"), pipesize=4096,
+            with subprocess.Popen(self.command_line("backup", "--key-by-key", "app"), pipesize=4096,
                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE) as backup:
                 backup.stdout.read(1)  # The full pipe holds it before its second SCAN.
                 self.steward("acl set", change)

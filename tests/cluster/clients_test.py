@@ -52,7 +52,7 @@ class Clients:
             restored = subprocess.run(["redis-cli", "-p", str(self.cluster.gateway_ports[1]),
                                        "--pipe"], input=saved, capture_output=True,
                                       timeout=PATIENCE_S, check=True)
-            self.assertIn(b"errors: 0, replies: %d" % size, restored.stdout)
+            self.assertIn(b"errors: 0, replies: %d" % (size + 2), restored.stdout)
             self.assertEqual(redis.command("DBSIZE"), size)
             self.assertEqual(redis.pipeline([("GET", key) for key, _ in pairs]),
                              [value for _, value in pairs])

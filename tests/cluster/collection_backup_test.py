@@ -73,7 +73,7 @@ class CollectionBackups(SnapshotCase):
             self.run_all(cluster, ("RPUSH", "list:wide", bytes([number]) * LONGEST))
         expected = self.contents(cluster)
         file = self.directory / "commands"
-        backup = ("backup", "--client=user", "--out", file)
+        backup = ("backup", "--client=user", "--key-by-key", "--out", file)
         self.steward(cluster, "acl", "set", "--key=user", "%R~*", "+@read")
         self.assertIn("14 keys are copied", self.steward(cluster, *backup))
         self.steward(cluster, "acl", "set", "--key=user", "nocommands", "+@string", "+@keyspace")

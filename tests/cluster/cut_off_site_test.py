@@ -19,7 +19,7 @@ class CutOffCase(ClusterCase):
             redis.command("SET", "access", "granted")
             wait_for("all sites have the write", cls.equal)
             cls.cluster.cut(0)
-            redis.command("SET", "access", "revoked")
+            redis.command("MSET", "access", "revoked", "reason", "left")
 
 
 class Backup(CutOffCase):
@@ -28,21 +28,27 @@ class Backup(CutOffCase):
                               timeout=2 * PATIENCE_S, check=False)
         self.assertEqual(done.returncode, code, done.stderr)
         self.assertIn(value, done.stdout)
+        self.assertEqual(bool(done.stdout), code == 0)
         return done.stderr
 
     def test_it_goes_through_another_site(self):
         self.assertNotIn(b"stale", self.expect_backup(b"revoked", 0))
 
+    def test_a_snapshot_goes_through_another_site(self):
+        snapshot = self.directory / "recent"
+        self.assertNotIn(b"stale", self.expect_backup(b"2 keys", 0, "--snapshot", str(snapshot)))
+        self.assertNotIn(b"stale", self.expect_backup(b"2 keys", 0, "--verify", str(snapshot)))
+
     def test_it_fails_while_the_other_sites_may_take_writes(self):
         for site in (1, 2):
             self.cluster.pause_server(site, 0)
             self.addCleanup(self.cluster.resume_server, site, 0)
-        self.assertIn(b"--allow-stale", self.expect_backup(b"granted", 2))
+        self.assertIn(b"--allow-stale", self.expect_backup(b"", 2))
         self.assertIn(b"may be stale", self.expect_backup(b"granted", 0, "--allow-stale"))
 
     def test_when_the_cluster_has_stopped_it_copies_the_newest_state(self):
         self.cluster.kill_server(2, 0)
-        self.assertIn(b"may be stale", self.expect_backup(b"revoked", 0))
+        self.assertIn(b"may be stale", self.expect_backup(b"revoked", 0, "--allow-stale"))
 
 
 class Changes(CutOffCase):

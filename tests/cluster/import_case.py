@@ -101,9 +101,10 @@ class ImportCase(ClusterCase):
         first, second = contents(one), contents(other)
         self.assertEqual([key for key in first | second if first.get(key) != second.get(key)], [])
 
-    def relay(self, redis, word, walk, action):
+    def relay(self, redis, word=None, walk=None, action=None, rewrite=bytes):
         """Returns an address of the server. `action` runs before the server receives `word` on the
-        connection with the number `walk` among those that send it."""
+        connection with the number `walk` among those that send it. `rewrite` changes the bytes of
+        both directions."""
         senders = set()
 
         def carry(client, *_):
@@ -113,7 +114,7 @@ class ImportCase(ClusterCase):
                         senders.add(client)
                         if len(senders) == walk:
                             action()
-                    (server if ready is client else client).sendall(data)
+                    (server if ready is client else client).sendall(rewrite(data))
 
         relay = self.enterContext(socketserver.TCPServer((HOST, 0), carry))
         threading.Thread(target=relay.serve_forever, args=(0.02,), daemon=True).start()

@@ -43,7 +43,7 @@ class Imports(ImportCase):
         source.command("SELECT", 1)
         for arguments in [source.address + "/1"], ["appendonlydir", "--database", 1]:
             self.target.command("FLUSHALL")
-            self.assertIn("other databases: 0", self.steward("import", *arguments))
+            self.assertIn("other databases: database 0", self.steward("import", *arguments))
             self.assert_same(source, self.target)
 
     def test_a_backup_that_does_not_fit_damages_nothing(self):
@@ -67,7 +67,7 @@ class Imports(ImportCase):
                      ("SET", "k" * 1025, 1), ("SELECT", 5), ("SET", "good", 2))
         for origin in source.address, self.rewrite(source):
             said = self.refuse("nothing was imported", origin)
-            for words in "'events' (stream)", "'film'", "'album'", "1 KiB: 'kkk", "--database: 5":
+            for words in "'events' (stream)", "'film'", "'album'", "1 KiB: 'kkk", "database 5":
                 self.assertIn(words, said)
 
     def test_other_sources_are_refused(self):
@@ -169,8 +169,11 @@ class Imports(ImportCase):
                                      code=CHANGED)
         self.assertRegex(said, "(?s)compared again.*the key 'a'")
         source.command("COPY", "a", "a", "DB", 1)
-        said = self.import_with_late(source, lambda: source.command("INCR", "a"), "--database", 0, code=0)
-        self.assertIn("may miss a write", said)
+        for more, code in ([], CHANGED), (["--allow-incomplete"], 0):
+            said = self.import_with_late(source, lambda: source.command("INCR", "a"), "--database", 0,
+                                         *more, code=code)
+            self.assertIn("may miss a write", said)
+            self.assertNotIn("match", said)
 
     def test_the_cluster_is_taken_over_during_the_comparison(self):
         source, other = self.start_redis(), self.start_redis()

@@ -1,4 +1,4 @@
-"""An operator's backup as Redis commands is of one moment, and any other backup warns."""
+"""An operator's backup as Redis commands is of one moment, and any other needs --key-by-key."""
 
 import resource
 import signal
@@ -25,11 +25,18 @@ class OneState(SnapshotCase):
         self.assertIn("leaves out access rules", said)
         return file.read_bytes(), WARNING in said
 
+    def assert_refused(self, cluster, cause, *more):
+        file = self.directory / "refused"
+        said = self.steward(cluster, "backup", "--out", file, *more, code=3)
+        self.assertRegex(said, f"needs {cause}.*--key-by-key")
+        self.assertFalse(file.exists())
+
     def test_jobs_that_move_are_copied_once(self):
         cluster = self.cluster("paxos", "pbft", 1)
         redis = self.enterContext(self.redis(cluster))
         redis.pipeline([("RPUSH", "jobs", *JOBS[first:first + 2000]) for first in JOBS[::2000]])
-        before, has_warned = self.copy(cluster, "--client=user")
+        self.assert_refused(cluster, "an operator's key", "--client=user")
+        before, has_warned = self.copy(cluster, "--client=user", "--key-by-key")
         self.assertTrue(has_warned)
         with subprocess.Popen(self.command(cluster, "backup"), bufsize=0, pipesize=4096,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE) as backup:
@@ -58,7 +65,10 @@ class OneState(SnapshotCase):
     def test_versions_6_and_7_and_a_restored_cluster_with_the_graph(self):
         graph = ("accountability = true",)
         old = self.cluster("paxos", "single", 1, graph, keygen=("--rules=6",))
-        self.assertEqual(self.copy(old), (b"", True))
+        self.assert_refused(old, "cluster version 7")
+        commands, has_warned = self.copy(old, "--key-by-key")
+        self.assertIn(b"steward-backup-end keys=0 ", commands)
+        self.assertTrue(has_warned)
         old.stop()
         old = self.cluster("paxos", "single", 1, graph, keygen=("--rules=7",))
         with self.redis(old) as redis:

@@ -11,7 +11,7 @@ NOBODY = 65534
 
 
 def keys_in(backup):
-    lines = backup.split(b"\r\n")
+    lines = backup.split(b"\r\n")[5:-6]  # The first and the last command are marks.
     return dict(zip(lines[4::7], lines[6::7]))
 
 
@@ -47,7 +47,10 @@ class Rescue(ClusterCase):
         self.assertNotIn(b"stale", self.backup().stderr)
         self.wait_equal()
         self.cluster.kill_servers([(0, 1), (0, 2)])
-        self.expect_stale_copy(self.backup())
+        refused = self.backup()
+        self.assertEqual((refused.returncode, refused.stdout), (2, b""))
+        self.assertIn(b"--allow-stale", refused.stderr)
+        self.expect_stale_copy(self.backup("--allow-stale"))
         for server in (1, 2):
             self.cluster.start_server(0, server)
         self.wait_equal()

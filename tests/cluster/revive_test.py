@@ -38,7 +38,7 @@ class AllSites(RestoredCase):
     def test_the_copies_give_a_snapshot_and_are_revived(self):
         self.restore_all()
         snapshot = str(self.directory / "rescue")
-        self.cluster.follow(self.cluster.command("backup", "--snapshot", snapshot, "--site", "1"))
+        self.cluster.follow(self.cluster.command("backup", "--snapshot", snapshot, "--allow-stale"))
         new = ChangingCluster(self.cluster.steward, tempfile.mkdtemp(dir=self.directory), "paxos",
                               "single", 1, shaped=False)
         self.addCleanup(new.stop)

@@ -305,7 +305,8 @@ class EmptyStore(SnapshotCase):
         self.assertEqual(sorted(os.listdir(folder)), ["named", "redirected"])
         for path in folder.iterdir():
             self.assertEqual(path.stat().st_mode & 0o777, 0o600)
-            self.assertEqual(path.read_bytes(), b"*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$5\r\nvalue\r\n")
+            self.assertIn(b"*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$5\r\nvalue\r\n", path.read_bytes())
+            self.steward(cluster, "backup", "--verify", path)
         (folder / "notes").write_text("mine")
         (folder / "link").symlink_to("named")
         for name, reason in ("notes", "written over"), ("link", "symbolic link"):
@@ -391,13 +392,15 @@ class Refusing(SnapshotCase):
         self.assertIn("Epoch 2 is in force", self.steward(new, "graph", "start"))
         self.assertIn("another folder", self.steward(new, *archive, code=3))
 
-    def test_a_site_that_cannot_order_warns(self):
+    def test_a_site_that_cannot_order_gives_a_snapshot_only_on_request(self):
         cluster = self.cluster("paxos", "pbft", 1)
         self.small_snapshot(cluster)
         self.assert_equal_states(cluster)
         cluster.kill_servers([(0, 0), (0, 1)])
-        self.assertIn("may be stale",
-                      self.steward(cluster, "backup", "--snapshot", self.directory / "stale"))
+        stale = "backup", "--snapshot", self.directory / "stale"
+        self.assertIn("--allow-stale", self.steward(cluster, *stale, code=2))
+        self.assertEqual(list(self.directory.glob("stale*")), [])
+        self.assertIn("may be stale", self.steward(cluster, *stale, "--allow-stale"))
         self.assertIn("may be stale",
                       self.steward(cluster, "backup", "--verify", self.directory / "stale"))
 
@@ -407,7 +410,7 @@ class Refusing(SnapshotCase):
         cluster.kill_servers(cluster.live_servers())
         cluster.wipe_server(0, 0)
         cluster.start_server(0, 0)
-        self.assertIn("executed nothing", self.steward(cluster, "backup", "--snapshot",
+        self.assertIn("executed nothing", self.steward(cluster, "backup", "--allow-stale", "--snapshot",
                                                        self.directory / "empty", code=2))
 
     def test_clients_do_not_end_an_interrupted_restore(self):

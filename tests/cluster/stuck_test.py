@@ -79,7 +79,7 @@ class Stuck(ClusterCase):
             for holder in self.holders()))
         snapshot = str(self.directory / "snapshot")
         subprocess.run([cluster.steward, "backup", "--cluster", cluster.file, "--keys",
-                        cluster.folder("client-operator"), "--snapshot", snapshot],
+                        cluster.folder("client-operator"), "--snapshot", snapshot, "--allow-stale"],
                        timeout=PATIENCE_S, check=True)
         with self.restore_into_new_cluster(snapshot) as redis:
             self.assertEqual(redis.command("INCR", "count"), WRITES + 1)

@@ -106,7 +106,7 @@ class LostLog(TrustedCase):
         self.start_again(NODES)
         with self.redis() as writer:
             writer.send([("SET", "saved", "after")])
-            self.assertIn(b"$5\r\nsaved\r\n$6\r\nbefore\r\n", self.cluster.backup())
+            self.assertIn(b"$5\r\nsaved\r\n$6\r\nbefore\r\n", self.cluster.backup("--allow-stale"))
         line = 'see "The trusted nodes have lost their log" in docs/recovery.md'
         wait_for("all trusted nodes say so", lambda: self.problems().count(line) == len(NODES))
         self.assertEqual(self.cluster.health()[0], 5)

@@ -294,11 +294,12 @@ class Cluster:
         """`kind` is "--user" or "--key"."""
         self._run("acl set", *self._operator(), kind, name, "--", *words.split(), timeout_s=120)
 
-    def backup(self, site=0):
+    def backup(self, *more, site=0):
         """What `steward backup` writes."""
         return subprocess.run([self.steward, "backup", "--cluster", str(self.file),
-                               *self._operator(), "--site", str(site)], stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, timeout=120, check=True).stdout
+                               *self._operator(), "--site", str(site), *more],
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, timeout=120,
+                              check=True).stdout
 
     def graph(self, verb, *arguments):
         """Of `steward graph`, what a verb that asks the cluster says."""

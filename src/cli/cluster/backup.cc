@@ -3,27 +3,25 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <system_error>
-#include <vector>
 
 #include "cli/client/own_rule.h"
 #include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
 #include "cli/cluster/key_copier.h"
-#include "cli/cluster/stopped_cluster.h"
 #include "cli/cluster/stopped_server.h"
 #include "cli/commands.h"
+#include "cli/import/file_source.h"
 #include "cli/out_file.h"
 #include "cli/snapshot/certificate.h"
 #include "cli/snapshot/fetched_store.h"
+#include "cli/snapshot/site_choice.h"
 #include "cli/snapshot/snapshot.h"
 #include "common/features.h"
 #include "process/exit_code.h"
@@ -86,6 +84,7 @@ class Backup {
         shown_at = now;
       }
     } while (cursor != "0");
+    file.finish();
     if (out_ == stdout) process::flush_answer();
     return file.keys();
   }
@@ -181,24 +180,12 @@ SiteClientOptions client_of(const BackupFlags& flags) {
   return options;
 }
 
-struct Sighting {
-  Statuses statuses;
-  std::set<ServerId> refusing;  // Nothing listens on their ports.
-};
-
-Sighting look_at_servers(const ClusterConfig& config, const OperatorOptions& connection) {
-  wire::ClientMessage request;
-  request.mutable_status_request()->set_id(1);
-  const auto heard = ask_servers(connection, config, all_servers(config), request,
-                                 [](const auto& message) { return message.has_status_reply(); });
-  Sighting seen;
-  if (!heard) return seen;
-  for (const auto& [id, message] : heard->answers) seen.statuses[id] = message.status_reply();
-  const std::string refused = std::make_error_code(std::errc::connection_refused).message();
-  for (const auto& [id, reason] : heard->failures) {
-    if (reason == refused) seen.refusing.insert(id);
-  }
-  return seen;
+// Refuses to read the keys one after the other, which the operator has not asked for.
+Error no_single_moment(const char* cause, const char* remedy) {
+  return bad_input(fmt::format(
+      "a copy of one moment {}: {}. With --key-by-key, the backup reads the keys one after the "
+      "other instead, which can lose or repeat elements that clients move meanwhile",
+      cause, remedy));
 }
 
 // Copies a running cluster, through another site than the one that was named if it has to.
@@ -209,38 +196,32 @@ class ClusterBackup {
       : config_(config), flags_(flags), named_(flags.client.site), out_(out) {}
 
   Result<std::uint64_t> run() {
-    const auto keys = begin(named_, /*ordered=*/true);
-    if (!has_timed_out(keys)) return copy(keys);
-    const Statuses statuses = look_at_servers(config_, flags_.client.connection).statuses;
-    const std::vector<SiteId> sites = most_advanced_first(statuses);
-    for (const SiteId site : sites) {
-      if (site == named_) continue;
-      process::remark("nothing was ordered in time; trying site {}\n", config_.sites[site].name);
-      if (const auto there = begin(site, /*ordered=*/true)) return copy(there);
+    const Status begun =
+        begin_at_best_site(config_, flags_.client, flags_.allow_stale,
+                           [this](SiteId site, bool is_recent) { return begin(site, is_recent); });
+    if (!begun) return is_stale() ? with_remedy_for_stale(begun.error()) : begun.error();
+    if (is_stale()) {
+      process::remark(
+          "warning: the cluster cannot order updates. Enough servers confirm each value, but the "
+          "copy may be stale: it may lack the newest writes\n");
     }
-    return flags_.never_stale ? keys.error() : copy_stale(sites.front());
+    return copy();
   }
 
  private:
-  static bool has_timed_out(const Result<std::int64_t>& keys) {
-    return !keys && (keys.error().code == ErrorCode::kUnavailable ||
-                     keys.error().code == ErrorCode::kUnknown);
-  }
+  bool is_stale() const { return hold_.age == HeldState::Age::kPresent; }
 
-  // The named site, and those of which a server answers.
-  std::vector<SiteId> most_advanced_first(const Statuses& statuses) const {
-    std::vector<SiteId> sites = {named_};
-    for (const auto& [id, status] : statuses) {
-      if (std::ranges::count(sites, id.site) == 0) sites.push_back(id.site);
-    }
-    std::ranges::stable_sort(sites, std::greater(), [&](SiteId site) {
-      return reached(config_, statuses, site, &wire::StatusReply::sequence);
-    });
-    return sites;
+  Error with_remedy_for_stale(Error error) const {
+    error.message +=
+        config_.cross_site_answers
+            ? "; to trust one site alone, remove cross_site_answers from a copy of the cluster file"
+            : "; too few servers of any site agree: start more of them";
+    error.message += ", or stop a server and use --data with its directory";
+    return error;
   }
 
   // Connects to the site, and counts the keys. Where sites may lie, only the named one is trusted.
-  Result<std::int64_t> begin(SiteId site, bool ordered) {
+  Status begin(SiteId site, bool ordered) {
     SiteClientOptions options = client_of(flags_);
     options.site = site;
     auto backend = backend_of(options);
@@ -254,87 +235,55 @@ class ClusterBackup {
              .deadline = options.deadline,
              .age = ordered ? HeldState::Age::kRecent : HeldState::Age::kPresent,
              .trusts_site = site == named_ && !config_.cross_site_answers};
-    return backup_.count_keys(ordered);
+    const auto keys = backup_.count_keys(ordered);
+    if (!keys) return keys.error();
+    keys_ = *keys;
+    return {};
   }
 
-  Result<std::uint64_t> copy(const Result<std::int64_t>& keys) {
-    if (!keys) return keys.error();
+  Result<std::uint64_t> copy() {
     if (Status allowed = backup_.check_rule(); !allowed) return allowed.error();
-    if (flags_.key_by_key) return copy_key_by_key(*keys, "omit --key-by-key");
+    if (flags_.key_by_key) {
+      process::remark(
+          "warning: the keys are read one after the other. If clients write meanwhile, the copy "
+          "may lack or repeat elements that move, such as jobs\n");
+      return copy_all(backup_, keys_);
+    }
     if (!check_operator(flags_.client.connection)) {
-      return copy_key_by_key(*keys, "use an operator's key (--client)");
+      return no_single_moment("needs an operator's key", "name one with --client");
     }
     const auto has_snapshots = backup_.has_snapshots();
     if (!has_snapshots) return has_snapshots.error();
-    if (!*has_snapshots) return copy_key_by_key(*keys, "run `steward rules --raise` first");
+    if (!*has_snapshots) {
+      return no_single_moment("needs cluster version 7", "run `steward rules --raise`");
+    }
     const auto folder = folder_for_state(flags_);
-    if (!folder) return copy_key_by_key(*keys, "use --out, or set TMPDIR to a writable folder");
-    return copy_one_state(*keys, *folder);
+    if (!folder) {
+      return no_single_moment("needs a temporary file",
+                              "use --out, or set TMPDIR to a writable folder");
+    }
+    return copy_one_state(*folder);
   }
 
-  Result<std::uint64_t> copy_one_state(std::int64_t keys, const std::string& folder) {
+  Result<std::uint64_t> copy_one_state(const std::string& folder) {
     const auto own = own_client(flags_.client.connection);
     if (!own) return own.error();
     const auto store = FetchedStore::fetch(**own, hold_, folder);
     if (store) return copy_local(*store, /*accountability=*/false, out_);
-    // The survivors of a broken cluster may agree on each value, and yet on no position.
-    if (hold_.age == HeldState::Age::kPresent && store.error().code == ErrorCode::kUnavailable) {
-      return copy_key_by_key(keys, "repeat the backup when the cluster orders updates again");
-    }
+    // Even the survivors of a broken cluster, which may certify no state, can agree on each value.
     return Error{
         store.error().code,
         store.error().message +
             ". While nobody writes, --key-by-key makes the same copy without fetching a state"};
   }
 
-  Result<std::uint64_t> copy_key_by_key(std::int64_t keys, const char* remedy) {
-    process::remark(
-        "warning: the keys are read one after the other. If clients write meanwhile, the copy may "
-        "lack or repeat elements that move, such as jobs. For a copy of one moment, {}\n",
-        remedy);
-    return copy_all(backup_, keys);
-  }
-
-  Result<std::uint64_t> copy_stale(SiteId most_advanced) {
-    auto keys = begin(most_advanced, /*ordered=*/false);
-    if (!keys && most_advanced != named_) keys = begin(named_, /*ordered=*/false);
-    if (!keys) {
-      const std::string remedy =
-          config_.cross_site_answers
-              ? "; to trust one site alone, remove cross_site_answers from a copy of the cluster "
-                "file"
-              : "; too few servers of this site agree: try another --site";
-      return Error{keys.error().code, keys.error().message + remedy +
-                                          ", or stop a server and use --data with its directory"};
-    }
-    process::remark(
-        "warning: the cluster cannot order updates. Enough servers confirm each value, but the "
-        "copy may be stale: it may lack the newest writes\n");
-    auto copied = copy(keys);
-    if (!copied || flags_.allow_stale || has_stopped()) return copied;
-    return Error{ErrorCode::kUnavailable,
-                 fmt::format("{} keys are copied, but the cluster may be taking writes that the "
-                             "copy lacks: run the backup where the other servers can be reached, "
-                             "or accept such a copy with --allow-stale",
-                             *copied)};
-  }
-
-  bool has_stopped() const {
-    const auto waited =
-        std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - begun_);
-    const Duration quiet = quiet_after_attempts(waited, kPatienceWithOrdering);
-    const auto own = own_client(flags_.client.connection);
-    const Sighting seen = look_at_servers(config_, flags_.client.connection);
-    return own && is_seen_stopped((*own)->chain.current(), seen.statuses, seen.refusing, quiet);
-  }
-
-  const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   const ClusterConfig& config_;
   const BackupFlags& flags_;
   const SiteId named_;
   std::FILE* const out_;
   std::unique_ptr<SiteClient> client_;
   HeldState::Options hold_;  // for the site of `client_`
+  std::int64_t keys_ = 0;
   Backup backup_{[this](const Bytes& payload, bool ordered) {
                    return ordered ? client_->submit(payload) : client_->query(payload);
                  },
@@ -352,10 +301,17 @@ Result<std::uint64_t> back_up_directory(const ClusterConfig& config, const Backu
   return copy_local(*server, server->keeps_graph(), out);
 }
 
-Status run_on_snapshot(const BackupFlags& flags) {
-  const OperatorOptions& connection = flags.client.connection;
-  if (flags.snapshot.empty()) return verify_snapshot(connection, flags.verify);
-  return take_snapshot(client_of(flags), flags.snapshot, flags.never_stale);
+bool verifies_file(const BackupFlags& flags) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(flags.verify, ignored);
+}
+
+Status verify_backup(const BackupFlags& flags) {
+  if (!verifies_file(flags)) return verify_snapshot(flags.client.connection, flags.verify);
+  Status intact = importing::verify_backup_file(flags.verify);
+  if (intact)
+    fmt::print("{} is intact. It is complete, and its checksum is right.\n", flags.verify);
+  return intact;
 }
 
 Status write_commands(const BackupFlags& flags) {
@@ -387,42 +343,54 @@ Status write_commands(const BackupFlags& flags) {
   return {};
 }
 
+Status back_up(const BackupFlags& flags) {
+  if (flags.snapshot.empty()) return write_commands(flags);
+  return take_snapshot(client_of(flags), flags.snapshot, flags.allow_stale);
+}
+
 int run(const BackupFlags& flags) {
-  const bool is_on_snapshot = !flags.snapshot.empty() || !flags.verify.empty();
-  const Status done = is_on_snapshot ? run_on_snapshot(flags) : write_commands(flags);
+  const OperatorOptions& connection = flags.client.connection;
+  if (!verifies_file(flags) && (connection.cluster.empty() || connection.keys.empty())) {
+    process::remark("{} is required, unless --verify names an existing file\n",
+                    connection.cluster.empty() ? "--cluster" : "--keys");
+    return process::kExitBadArguments;
+  }
+  const Status done = flags.verify.empty() ? back_up(flags) : verify_backup(flags);
   return done ? process::kExitOk : process::report(done.error());
 }
+
+constexpr const char* kBackupHelp =
+    "Save the cluster's data, as a snapshot or as Redis commands.\n"
+    "  steward backup --snapshot DIR   saves the state at one position, for any\n"
+    "                                  service, with the servers' signatures\n"
+    "  steward backup --out FILE       writes all keys and values as Redis commands;\n"
+    "                                  without --out, to standard output\n"
+    "  steward backup --verify PATH    checks either kind offline\n"
+    "`steward restore` puts a snapshot into an empty store. `steward import FILE` loads\n"
+    "the Redis commands into any cluster, and `redis-cli --pipe` into Redis.\n"
+    "Both kinds are of one moment, are confirmed by enough servers to be trusted, and\n"
+    "have every write that was acknowledged before the start. Otherwise the command\n"
+    "fails, unless you ask for less with --allow-stale, --key-by-key or --data. If a\n"
+    "site orders nothing for 20 s, it tries the other sites.\n"
+    "One moment needs an operator's key and cluster version 7. For Redis commands, the\n"
+    "command first fetches one state into a temporary file beside FILE, or without\n"
+    "--out in $TMPDIR or /var/tmp. If the client's key has a rule (`steward acl`),\n"
+    "that must let it read all keys. Only a snapshot includes the rules.";
 
 }  // namespace
 
 void add_backup(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<BackupFlags>();
-  const process::Verb verb = app.add_subcommand(
-      "backup",
-      "Save the cluster's data, as a snapshot or as Redis commands.\n"
-      "  steward backup --snapshot DIR   saves the state at one position, for any\n"
-      "                                  service, with the servers' signatures\n"
-      "  steward backup --verify DIR     checks that offline\n"
-      "  steward backup --out FILE       writes all keys and values as Redis commands;\n"
-      "                                  without --out, to standard output\n"
-      "`steward restore` puts a snapshot into an empty store. `steward import FILE` loads\n"
-      "the Redis commands into any cluster, and `redis-cli --pipe` into Redis. With an\n"
-      "operator's key, they are of one moment: the command first fetches one state into a\n"
-      "temporary file beside FILE, or without --out in $TMPDIR or /var/tmp. With another\n"
-      "key, or below cluster version 7, it warns and works as with --key-by-key.\n"
-      "Both kinds are confirmed by enough servers to be trusted, and have every write\n"
-      "that was acknowledged before the start. If the cluster orders nothing for 20 s,\n"
-      "the backup warns and copies what f+1 servers agree on, which may be stale. For\n"
-      "Redis commands it tries the other sites first, and it ends with exit code 2 if the\n"
-      "cluster may be taking writes that the copy lacks. Keep a backup only after exit\n"
-      "code 0. If the client's key has a rule (`steward acl`), that must let it read\n"
-      "all keys. Only a snapshot includes the rules.");
+  const process::Verb verb = app.add_subcommand("backup", kBackupHelp);
   add_site_client_options(verb, flags->client);
-  const process::Option never_stale = verb.add_flag("--never-stale", flags->never_stale,
-                                                    "Fail if the cluster cannot order updates");
+  for (const char* option : {"--cluster", "--keys"}) verb.get_option(option).required(false);
+  const process::Option never_stale =
+      verb.add_flag("--never-stale", flags->never_stale,
+                    "Fail if no site orders updates, which is the default, but wait 60 s\n"
+                    "for each site");
   verb.add_flag("--allow-stale", flags->allow_stale,
-                "End with exit code 0 even if the cluster may be taking writes that the\n"
-                "copy lacks")
+                "If no site orders updates, copy what f+1 servers of the most advanced\n"
+                "site agree on. The copy may lack acknowledged writes")
       .excludes(never_stale);
   const process::Option data =
       verb.add_option("--data", flags->data,
@@ -442,14 +410,16 @@ void add_backup(process::Verb app, int& exit_code) {
           .excludes(snapshot);
   const process::Option key_by_key =
       verb.add_flag("--key-by-key", flags->key_by_key,
-                    "Read the keys one after the other, without a temporary file. If clients\n"
-                    "write meanwhile, the copy may lack or repeat elements that move, and it\n"
-                    "fails if the elements of a long list keep moving")
+                    "Read the keys one after the other, which needs neither an operator's key\n"
+                    "nor a temporary file. If clients write meanwhile, the copy may lack or\n"
+                    "repeat elements that move, and it fails if the elements of a long list\n"
+                    "keep moving")
           .excludes(data)
           .excludes(snapshot);
   verb.add_option("--verify", flags->verify,
                   "Check the snapshot in this directory against the cluster file, its chain\n"
-                  "file and the public keys. It needs no server and no secret key")
+                  "file and the public keys, or check the end mark and checksum of this file\n"
+                  "of Redis commands. It needs no server and no secret key")
       .not_empty()
       .excludes(data)
       .excludes(snapshot)

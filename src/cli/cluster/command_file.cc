@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "gateway/resp.h"
 #include "wire/limits.h"
 
 namespace steward::cli {
@@ -17,9 +18,12 @@ constexpr std::size_t kBytesPerCommand = 64 << 10;
 
 }  // namespace
 
+CommandFile::CommandFile(std::FILE* out) : out_(out) { append(importing::kBackupHeader); }
+
+// The backups of release 0.5 and earlier begin with a key.
 bool CommandFile::can_begin_with(BytesView start) {
-  return start.starts_with("*3\r\n$3\r\nSET\r\n") || start.starts_with("*5\r\n$3\r\nSET\r\n") ||
-         start.starts_with("*2\r\n$3\r\nDEL\r\n");
+  return start.starts_with(importing::kBackupHeader) || start.starts_with("*3\r\n$3\r\nSET\r\n") ||
+         start.starts_with("*5\r\n$3\r\nSET\r\n") || start.starts_with("*2\r\n$3\r\nDEL\r\n");
 }
 
 void CommandFile::put_string(BytesView key, BytesView value, std::int64_t deadline) {
@@ -61,9 +65,18 @@ void CommandFile::abandon_collection() {
   if (!temporary_key_.empty()) write({"DEL", std::exchange(temporary_key_, {})});
 }
 
+void CommandFile::finish() { fmt::print(out_, "{}", checksum_.trailer(keys_)); }
+
 void CommandFile::write(const std::vector<BytesView>& words) {
-  fmt::print(out_, "*{}\r\n", words.size());
-  for (const BytesView word : words) fmt::print(out_, "${}\r\n{}\r\n", word.size(), word);
+  Bytes command;
+  gateway::write_array_header(words.size(), command);
+  for (const BytesView word : words) gateway::write_bulk(word, command);
+  append(command);
+}
+
+void CommandFile::append(BytesView bytes) {
+  checksum_.add(bytes);
+  fmt::print(out_, "{}", bytes);
 }
 
 }  // namespace steward::cli

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cli/cluster/type_commands.h"
+#include "cli/import/backup_marks.h"
 #include "common/bytes.h"
 #include "service/request/key_type.h"
 
@@ -22,7 +23,7 @@ inline constexpr BytesView kTemporaryKeySuffix = ":steward-restoring";
 // Deadlines are in Unix milliseconds, and one below 1 means none.
 class CommandFile {
  public:
-  explicit CommandFile(std::FILE* out) : out_(out) {}  // `out` outlives it.
+  explicit CommandFile(std::FILE* out);  // It writes the header. `out` outlives it.
 
   static bool can_begin_with(BytesView start);
 
@@ -34,12 +35,17 @@ class CommandFile {
   void finish_collection(BytesView key, std::int64_t deadline);
   void abandon_collection();
 
+  // Writes the end mark, without which the file counts as incomplete. Nothing may follow it.
+  void finish();
+
   std::uint64_t keys() const { return keys_; }
 
  private:
   void write(const std::vector<BytesView>& words);
+  void append(BytesView bytes);
 
   std::FILE* const out_;
+  importing::BackupChecksum checksum_;
   Bytes temporary_key_;  // It is empty unless a collection is open.
   std::uint64_t keys_ = 0;
 };

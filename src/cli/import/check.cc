@@ -101,26 +101,42 @@ Status check_target(Target& target) {
   return memory ? Status() : memory.error();
 }
 
-Result<Tally> check_source(Source& source) {
+Result<Tally> check_source(Source& source, Target& target,
+                           const std::function<void(const Bytes& name)>& on_replaced) {
   Tally tally(source.now());
   Findings findings;
-  {
-    ImportProgress progress("checking", 0);
-    const auto visit = [&](const Piece& piece) {
+  Findings replaced;
+  ImportProgress progress("checking", 0);
+  const auto ask = [](const Piece& piece, Commands& commands) {
+    commands.push_back(command_of({"EXISTS", piece.key.name}));
+  };
+  const auto judge = [&](const Piece& piece, const kv::Response& response, int first, UnixMs) {
+    if (response.values(first).integer() == 0) return Status();
+    replaced.add(Finding::kReplacedKey, in_quotes(piece.key.name));
+    progress.clear();
+    if (on_replaced) on_replaced(piece.key.name);
+    return Status();
+  };
+  const Status walked = inspect_pieces(target, {ask, judge}, [&](const PieceVisitor& look_up) {
+    const auto visit = [&](Piece piece) {
       tally.add(piece);
       progress.show(tally);
-      return Status();
+      return piece.is_last && !findings.has_obstacles() ? look_up(std::move(piece)) : Status();
     };
-    const Status walked =
-        source.walk({.visit = visit, .needs_values = false, .seeks_repeated_keys = true}, findings);
-    if (!walked) return walked.error();
-  }
+    return source.walk({.visit = visit, .needs_values = false, .seeks_repeated_keys = true},
+                       findings);
+  });
+  if (!walked) return walked.error();
+  progress.clear();
   if (findings.has_obstacles()) {
     return bad_input("nothing was imported, because the source holds:" + findings.obstacles() +
                      findings.remedy());
   }
   if (const std::string omissions = findings.omissions(); !omissions.empty()) {
     process::remark("the import leaves out:{}\n", omissions);
+  }
+  if (const std::string keys = replaced.omissions(); !keys.empty()) {
+    process::remark("the import replaces:{}\n", keys);
   }
   return tally;
 }

@@ -16,9 +16,20 @@ TEST(Check, ItNamesEveryObstacleBeforeAnyWrite) {
   const auto copied = rig.copy();
   for (const char* words :
        {"512 KiB: 'text', 'list'\n", "1 KiB: 'kkk", "'events' (stream)", "no number: 'zset'",
-        "removes: 'hash'", "does: 'twice'\n", "--database: 3"}) {
+        "removes: 'hash'", "does: 'twice'\n", "--database: database 3"}) {
     EXPECT_TRUE(fails_with(copied, words));
   }
+  EXPECT_EQ(rig.cluster.updates, 0);
+}
+
+TEST(Check, ItNamesEachKeyThatWouldBeReplacedOnce) {
+  ImportRig rig;
+  rig.ask("MSET list 1 text 1 other 1");
+  rig.source.text = resp({with_numbers("RPUSH list", 4000), "SET new 1", "SET text 1"});
+  std::vector<Bytes> replaced;
+  EXPECT_TRUE(
+      check_source(rig.source, rig.target, [&](const Bytes& name) { replaced.push_back(name); }));
+  EXPECT_EQ(replaced, (std::vector<Bytes>{"list", "text"}));
   EXPECT_EQ(rig.cluster.updates, 0);
 }
 

@@ -13,9 +13,11 @@
 #include <utility>
 
 #include "cli/import/append_only_files.h"
+#include "cli/import/backup_marks.h"
 #include "cli/import/file_walk.h"
 #include "common/escapes.h"
 #include "common/wall_clock.h"
+#include "process/output.h"
 
 namespace steward::cli::importing {
 namespace {
@@ -23,6 +25,8 @@ namespace {
 struct OpenFile {
   RespReader::Input read;  // It owns the file.
   std::tuple<ino_t, off_t, time_t, long> version;
+
+  std::uint64_t size() const { return static_cast<std::uint64_t>(std::get<1>(version)); }
 };
 
 Result<OpenFile> open_file(const std::string& path) {
@@ -111,16 +115,33 @@ Result<std::pair<std::string, OpenFile>> open_base(const std::string& path) {
   return std::pair(files->base.string(), *base);
 }
 
+Result<BackupState> examine_backup(const std::string& name, const OpenFile& file) {
+  const auto state = state_of_backup(file.read, file.size());
+  if (!state)
+    return Error{state.error().code, "cannot read " + name + ": " + state.error().message};
+  if (*state != BackupState::kNewer) return *state;
+  return bad_input(name + " has a newer format: use the release that has written it");
+}
+
+// `state` is kCut or kDamaged.
+std::string describe_flaw(const std::string& name, const OpenFile& file, BackupState state) {
+  if (state == BackupState::kDamaged) return name + " is damaged, because its checksum is wrong";
+  if (file.size() == 0) return name + " is empty, as a backup that has failed would be";
+  return name + " is incomplete, because it lacks the end mark of a backup";
+}
+
 class FileSource final : public Source {
  public:
-  FileSource(std::string path, std::string name, OpenFile base, Database database)
+  FileSource(std::string path, std::string name, OpenFile base, Database database,
+             BackupState state)
       : path_(std::move(path)),
         name_(std::move(name)),
         base_(std::move(base)),
-        database_(database) {}
+        database_(database),
+        state_(state) {}
 
   Status walk(const Walk& walk, Findings& findings) override {
-    return walk_file({name_, base_.read, database_, now()}, walk, findings);
+    return walk_file({name_, base_.read, database_, now(), state_}, walk, findings);
   }
 
   Result<bool> check_unchanged() override {
@@ -130,6 +151,7 @@ class FileSource final : public Source {
     return source_has_changed(name_ + " was written or replaced");
   }
 
+  bool is_verified() const override { return state_ == BackupState::kIntact; }
   UnixMs now() const override { return wall_clock(); }
 
  private:
@@ -137,14 +159,46 @@ class FileSource final : public Source {
   const std::string name_;  // of the base
   const OpenFile base_;
   const Database database_;
+  const BackupState state_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Source>> open_file_source(const std::string& path, Database database) {
+Result<std::unique_ptr<Source>> open_file_source(const std::string& path, Database database,
+                                                 bool allows_incomplete) {
   const auto base = open_base(path);
   if (!base) return base.error();
-  return {std::make_unique<FileSource>(path, base->first, base->second, database)};
+  const auto& [name, file] = *base;
+  // Redis rewrites an empty database as an empty file.
+  const bool is_empty_rewrite = file.size() == 0 && name.ends_with(".aof");
+  const auto state = is_empty_rewrite ? Result(BackupState::kUnmarked) : examine_backup(name, file);
+  if (!state) return state.error();
+  if (*state == BackupState::kUnmarked) {
+    process::remark(
+        "warning: {} has no end mark or checksum, as it is an append-only file or a backup of "
+        "release 0.5 or earlier. The import cannot notice if it was cut between two commands\n",
+        name);
+  } else if (*state != BackupState::kIntact) {
+    const Status accepted = Doubts(allows_incomplete)
+                                .raise(bad_input(describe_flaw(name, file, *state)),
+                                       "Use an intact copy of the backup");
+    if (!accepted) return accepted.error();
+  }
+  return {std::make_unique<FileSource>(path, name, file, database, *state)};
+}
+
+Status verify_backup_file(const std::string& path) {
+  const auto file = open_file(path);
+  if (!file) return file.error();
+  const auto state = examine_backup(path, *file);
+  if (!state) return state.error();
+  if (*state == BackupState::kIntact) return {};
+  if (*state != BackupState::kUnmarked) {
+    return Error{ErrorCode::kCorrupt, describe_flaw(path, *file, *state) + ": use another copy"};
+  }
+  return bad_input(path +
+                   " has no checksum, so it is no backup of release 0.6 or later. `steward import "
+                   "--check` checks the commands of an earlier one");
 }
 
 }  // namespace steward::cli::importing

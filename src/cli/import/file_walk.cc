@@ -70,11 +70,13 @@ class FileWalk {
       } else if (head_.name == "function" && kv::lower_case(head_.key) == "load") {
         findings_.add(Finding::kFunctions, fmt::format("a library at byte {}", head_.offset));
         skip_command();
+      } else if (head_.name == "echo" && input_.state != BackupState::kUnmarked) {
+        skip_command();
       } else {
         read_key();
       }
     }
-    if (in_.ok()) return cutter_.status();
+    if (in_.ok() || is_at_cut()) return cutter_.status();
     const Error& error = in_.status().error();
     return Error{error.code,
                  fmt::format("{}, at byte {}: {}", input_.name, head_.offset, error.message)};
@@ -82,6 +84,7 @@ class FileWalk {
 
  private:
   bool goes_on() const { return in_.ok() && cutter_.status().ok(); }
+  bool is_at_cut() const { return input_.state == BackupState::kCut && in_.has_met_end(); }
   bool is_wanted() const { return database_.value_or(0) == input_.database.number(); }
 
   void advance() { head_ = in_.ok() ? read_head(in_) : Head{.offset = head_.offset}; }
@@ -122,7 +125,7 @@ class FileWalk {
   void read_key() {
     database_ = database_.value_or(0);
     if (!is_wanted() && !std::exchange(has_reported_database_, true)) {
-      findings_.add(input_.database.finding_for_others(), std::to_string(*database_));
+      input_.database.report_other(*database_, findings_);
     }
     if (is_wanted() && head_.offset >= marked_ + kBytesBetweenPositions) {
       cutter_.mark(marked_ = head_.offset);
@@ -201,6 +204,7 @@ class FileWalk {
       key.name = in_.bulk(limits::kMaxKeyBytes);
       advance();
     }
+    if (is_at_cut()) return;  // The cut may have removed the deadline.
     read_deadline(key);
     if (!begin(key)) return;
     const std::uint64_t end = head_.offset;

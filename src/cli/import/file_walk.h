@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "cli/import/backup_marks.h"
 #include "cli/import/resp_reader.h"
 #include "cli/import/source.h"
 
@@ -14,6 +15,8 @@ struct CommandInput {
   RespReader::Input read;
   Database database = {};
   UnixMs now = 0;  // Keys that have expired by then are omitted.
+  // Of a backup that is cut, the walk yields only complete keys, and may omit the last of them.
+  BackupState state = BackupState::kUnmarked;
 };
 
 Status walk_file(const CommandInput& input, const Walk& walk, Findings& findings);

@@ -38,7 +38,7 @@ TEST(FileWalk, ItReadsOneDatabaseOfARewrite) {
                      "\n";
   EXPECT_EQ(*keys_in(file, {0}), "a@500 1;");
   EXPECT_EQ(*keys_in(file, {2}), "a@0 f v;");
-  EXPECT_TRUE(keys_in(file)->ends_with("--database: 2, 3"));
+  EXPECT_TRUE(keys_in(file)->ends_with("--database: database 2, database 3"));
 }
 
 TEST(FileWalk, ItRefusesOtherCommands) {

@@ -34,13 +34,15 @@ const char* description_of(Finding kind) {
     case Finding::kFurtherDatabase:
       return "further databases, so choose one with --database";
     case Finding::kOmittedDatabase:
-      return "other databases";
+      return "the keys of other databases";
     case Finding::kExpiredKey:
       return "keys that have expired";
     case Finding::kOwnKey:
       return "temporary keys of an earlier import";
     case Finding::kFunctions:
       return "functions, which Steward does not run";
+    case Finding::kReplacedKey:
+      return "keys that the cluster already has";
   }
   return "";
 }

@@ -24,6 +24,8 @@ enum class Finding {
   kExpiredKey,
   kOwnKey,
   kFunctions,
+  // The check keeps this kind in findings of its own, and reports it like an omission.
+  kReplacedKey,
 };
 
 class Findings {

@@ -39,10 +39,12 @@ constexpr const char* kImportHelp =
     "Stop the source's writers first. The command checks the whole source, and names\n"
     "what cannot be imported before it copies anything. It then copies strings,\n"
     "hashes, sets, lists and sorted sets with their deadlines. At the end it compares\n"
-    "both sides, and fails if the source has changed. It replaces keys of the same\n"
-    "names, each only by a complete copy, and leaves other keys alone. Repeat it\n"
-    "after an error or interruption. For an RDB file, it says how to serve that with\n"
-    "redis-server. `steward acl load` imports users.";
+    "both sides, and fails if the source has changed or evicted keys. It refuses a\n"
+    "backup that is cut or damaged, and a server so full that reading could make it\n"
+    "evict keys. It replaces keys of the same names, each only by a complete copy,\n"
+    "and leaves other keys alone. Repeat it after an error or interruption. For an\n"
+    "RDB file, it says how to serve that with redis-server. `steward acl load`\n"
+    "imports users.";
 
 struct ImportFlags {
   SiteClientOptions client;
@@ -52,6 +54,7 @@ struct ImportFlags {
   importing::RedisOptions redis;
   std::string timeout = "60s";
   bool only_checks = false;
+  bool allows_incomplete = false;
 };
 
 Result<std::optional<Bytes>> source_password(const ImportFlags& flags) {
@@ -72,7 +75,9 @@ bool is_address(const std::string& source) {
 }
 
 Result<std::unique_ptr<Source>> open_source(const ImportFlags& flags, Duration timeout) {
-  if (!is_address(flags.source)) return importing::open_file_source(flags.source, {flags.database});
+  if (!is_address(flags.source)) {
+    return importing::open_file_source(flags.source, {flags.database}, flags.allows_incomplete);
+  }
   const auto password = source_password(flags);
   if (!password) return password.error();
   const auto address = importing::parse_redis_address(flags.source, *password);
@@ -87,7 +92,7 @@ Result<std::unique_ptr<Source>> open_source(const ImportFlags& flags, Duration t
   options.address = *address;
   if (flags.database) options.address.database = flags.database;
   options.timeout = timeout;
-  return importing::open_redis_source(options);
+  return importing::open_redis_source(options, flags.allows_incomplete);
 }
 
 class Stopwatch {
@@ -106,7 +111,10 @@ class Stopwatch {
 Status import_keys(Source& source, Target& target, bool only_checks) {
   if (Status usable = importing::check_target(target); !usable) return usable;
   Stopwatch stopwatch;
-  const auto checked = importing::check_source(source);
+  const auto list = [only_checks](const Bytes& name) {
+    if (only_checks) fmt::print("would replace {}\n", importing::in_quotes(name));
+  };
+  const auto checked = importing::check_source(source, target, list);
   if (!checked) return checked.error();
   stopwatch.report("checked", *checked);
   if (only_checks) {
@@ -136,7 +144,9 @@ Status import_keys(Source& source, Target& target, bool only_checks) {
     process::remark("the cluster also holds {} keys that the source does not have\n",
                     static_cast<std::uint64_t>(all->values(0).integer()) - copied->keys());
   }
-  fmt::print("{} keys are imported, and match the source.\n", matching);
+  fmt::print("{} keys are imported, {}.\n", matching,
+             source.is_verified() ? "and match the source"
+                                  : "but the import cannot verify that nothing is missing");
   return {};
 }
 
@@ -176,8 +186,13 @@ void add_import(process::Verb app, int& exit_code) {
                   "Import this database of the source, and leave out the others. Without\n"
                   "it, only database 0 may have keys");
   verb.add_flag("--check", flags->only_checks,
-                "Only check the source and the room, and write nothing. The source's\n"
-                "writers may keep running");
+                "Only check the source and the room, and list the keys that an import\n"
+                "would replace. It writes nothing, and the source's writers may keep\n"
+                "running");
+  verb.add_flag("--allow-incomplete", flags->allows_incomplete,
+                "Accept a copy that may lack keys or writes: from a backup that is cut or\n"
+                "damaged, from a replica without its primary, or from a server whose\n"
+                "INFO cannot show that it is unchanged");
   verb.add_option("--password-file", flags->password_file,
                   "File whose only line is the source's password. Without it, the\n"
                   "variable REDISCLI_AUTH applies")

@@ -12,7 +12,9 @@ namespace steward::cli::importing {
 ImportProgress::ImportProgress(const char* activity, std::uint64_t total_bytes)
     : activity_(activity), total_bytes_(total_bytes), is_terminal_(isatty(STDERR_FILENO) != 0) {}
 
-ImportProgress::~ImportProgress() {
+ImportProgress::~ImportProgress() { clear(); }
+
+void ImportProgress::clear() const {
   if (is_terminal_) (void)std::fputs("\r\x1b[K", stderr);
 }
 

@@ -18,6 +18,7 @@ class ImportProgress {
   ImportProgress& operator=(const ImportProgress&) = delete;
 
   void show(const Tally& done);
+  void clear() const;  // Call it before other output.
 
  private:
   const char* const activity_;

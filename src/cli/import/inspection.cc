@@ -77,17 +77,23 @@ class Inspector {
 
 }  // namespace
 
+Status inspect_pieces(Target& target, const Inspection& inspection,
+                      const std::function<Status(const PieceVisitor&)>& produce) {
+  Inspector inspector(target, inspection);
+  const Status produced = produce([&](Piece piece) { return inspector.add(std::move(piece)); });
+  return produced ? inspector.send(0) : produced;
+}
+
 Status inspect(Source& source, Target& target, const Inspection& inspection, Tally& tally,
                ImportProgress& progress) {
-  Inspector inspector(target, inspection);
-  const auto visit = [&](Piece piece) {
-    tally.add(piece);
-    progress.show(tally);
-    return inspector.add(std::move(piece));
-  };
-  const Status walked =
-      walk_again(source, {.visit = visit, .needs_values = inspection.needs_values});
-  return walked ? inspector.send(0) : walked;
+  return inspect_pieces(target, inspection, [&](const PieceVisitor& add) {
+    const auto visit = [&](Piece piece) {
+      tally.add(piece);
+      progress.show(tally);
+      return add(std::move(piece));
+    };
+    return walk_again(source, {.visit = visit, .needs_values = inspection.needs_values});
+  });
 }
 
 }  // namespace steward::cli::importing

@@ -17,6 +17,12 @@ struct Inspection {
   bool needs_values = true;
 };
 
+using PieceVisitor = std::function<Status(Piece)>;
+
+// Inspects the pieces that `produce` gives to its argument.
+Status inspect_pieces(Target& target, const Inspection& inspection,
+                      const std::function<Status(const PieceVisitor&)>& produce);
+
 // Adds the source's keys to `tally`.
 Status inspect(Source& source, Target& target, const Inspection& inspection, Tally& tally,
                ImportProgress& progress);

@@ -144,9 +144,12 @@ void RedisConnection::log_in(const RedisAddress& address) {
       in_quotes(reply.substr(0, reply.find(' '))))));
 }
 
-void RedisConnection::send(std::initializer_list<BytesView> words) {
-  gateway::write_array_header(words.size(), unsent_);
+void RedisConnection::send(std::initializer_list<BytesView> words) { send(words, {}); }
+
+void RedisConnection::send(std::initializer_list<BytesView> words, std::span<const Bytes> more) {
+  gateway::write_array_header(words.size() + more.size(), unsent_);
   for (const BytesView word : words) gateway::write_bulk(word, unsent_);
+  for (const Bytes& word : more) gateway::write_bulk(word, unsent_);
 }
 
 Result<std::size_t> RedisConnection::exchange(std::span<char> buffer) {
@@ -163,10 +166,15 @@ Result<std::size_t> RedisConnection::exchange(std::span<char> buffer) {
     unsent_.clear();
     return bytes;
   }
-  return Error{
-      ErrorCode::kUnavailable,
-      last_failure() + (replies_.offset() == 0 ? "; check whether it needs rediss:// or --tls-cert"
-                                               : "; repeat the import")};
+  const char* remedy = "; repeat the import";
+  if (replies_.offset() == 0) {
+    remedy = "; check whether it needs rediss:// or --tls-cert";
+  } else if (errno != EAGAIN) {
+    remedy =
+        "; repeat the import, and if that fails too, raise its client-output-buffer-limit for "
+        "normal clients and its maxmemory-clients";
+  }
+  return Error{ErrorCode::kUnavailable, last_failure() + remedy};
 }
 
 UnixMs RedisConnection::read_time() {

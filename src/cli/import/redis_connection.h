@@ -5,6 +5,7 @@
 
 #include <initializer_list>
 #include <memory>
+#include <span>
 #include <string>
 
 #include "cli/import/redis_address.h"
@@ -31,6 +32,7 @@ class RedisConnection {
 
   // Commands are sent together when the reader next waits for a reply.
   void send(std::initializer_list<BytesView> words);
+  void send(std::initializer_list<BytesView> words, std::span<const Bytes> more);
   RespReader& replies() { return replies_; }
   UnixMs read_time();  // It reads the reply to TIME.
 

@@ -1,15 +1,13 @@
 #include "cli/import/redis_source.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <charconv>
-#include <map>
-#include <sstream>
+#include <chrono>
 #include <string>
 #include <utility>
 
+#include "cli/import/read_budget.h"
 #include "cli/import/redis_walk.h"
+#include "cli/import/server_watch.h"
 #include "common/wall_clock.h"
 #include "process/output.h"
 
@@ -19,136 +17,92 @@ namespace {
 constexpr UnixMs kNotableSkewMs = 2000;
 // It covers the drift of the clocks during an import, and deadlines that come from a time to live.
 constexpr UnixMs kClockMarginMs = 100;
-
-// Returns the number that follows the label, or 0.
-std::uint64_t number_after(BytesView text, BytesView label) {
-  std::uint64_t number = 0;
-  if (const std::size_t at = text.find(label); at != BytesView::npos) {
-    std::from_chars(text.data() + at + label.size(), text.data() + text.size(), number);
-  }
-  return number;
-}
-
-// The reply to INFO.
-struct ServerFacts {
-  Bytes text;
-  std::map<std::uint64_t, std::string> databases = {};  // the line of each that has keys
-
-  bool has_line(const std::string& line) const {
-    return text.find("\n" + line + "\r") != Bytes::npos;
-  }
-  std::uint64_t writes() const { return number_after(text, "\nrdb_changes_since_last_save:"); }
-
-  BytesView line_of(const std::string& field) const {
-    const BytesView rest =
-        BytesView(text).substr(std::min(text.find("\n" + field + ":"), text.size()));
-    return rest.substr(0, rest.find('\r'));
-  }
-  // A save or a restart resets the count of writes.
-  bool continues_count_of(const ServerFacts& earlier) const {
-    for (const char* field :
-         {"run_id", "rdb_saves", "rdb_last_save_time", "rdb_bgsave_in_progress"}) {
-      if (line_of(field) != earlier.line_of(field)) return false;
-    }
-    return writes() >= earlier.writes();
-  }
-};
+// The free memory of a server that is in use changes during a walk.
+constexpr Duration kLifetimeOfFacts = 100ms;
 
 ServerFacts ask_for_facts(RedisConnection& redis) {
   redis.send({"INFO"});
-  ServerFacts facts{redis.replies().bulk()};
-  std::istringstream lines(facts.text);
-  for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with("db") && number_after(line, ":keys=") > 0) {
-      facts.databases[number_after(line, "db")] = line;
-    }
-  }
-  return facts;
+  return ServerFacts(redis.replies().bulk());
 }
 
 // Each step has a new connection, because the server may close one that is idle.
 class RedisSource final : public Source {
  public:
-  RedisSource(const RedisOptions& options, ServerFacts facts, UnixMs lead)
+  RedisSource(const RedisOptions& options, ServerWatch watch, UnixMs lead)
       : options_(options),
         database_{options.address.database},
-        latest_(std::move(facts)),
+        watch_(std::move(watch)),
         lead_(lead) {}
 
   Status walk(const Walk& walk, Findings& findings) override {
     RedisConnection redis(options_);
-    const ServerFacts facts = ask_for_facts(redis);
-    for (const auto& [number, line] : facts.databases) {
-      if (number != database_.number()) {
-        findings.add(database_.finding_for_others(), std::to_string(number));
-      } else if (const std::uint64_t hashes = number_after(line, "subexpiry=") +
-                                              number_after(line, "keys_with_volatile_items=")) {
-        findings.add(Finding::kFieldDeadlines, fmt::format("in {} of the keys", hashes));
+    observe(redis);
+    bool seeks_field_deadlines = false;
+    for (const auto& [number, keyspace] : watch_.latest().databases()) {
+      if (number == database_.number()) {
+        seeks_field_deadlines = keyspace.hashes_with_deadlines > 0;
+      } else {
+        database_.report_other(number, findings);
       }
     }
-    if (const std::uint64_t functions = number_after(facts.text, "\nnumber_of_functions:")) {
+    if (const auto functions = watch_.latest().number("number_of_functions").value_or(0)) {
       findings.add(Finding::kFunctions, std::to_string(functions));
     }
-    const bool has_long_strings = longest_string_.value_or(kLongStringBytes) >= kLongStringBytes;
-    Walk measuring = walk;
-    measuring.visit = [&](Piece piece) {
-      if (piece.key.is_string())
-        longest_string_ = std::max(longest_string_.value_or(0), piece.key.size);
-      return walk.visit(std::move(piece));
+    const auto budget = [&] {
+      if (std::chrono::steady_clock::now() - observed_at_ > kLifetimeOfFacts) observe(redis);
+      return ReadBudget(watch_.latest());
     };
-    return walk_redis(redis, has_long_strings, measuring, findings);
+    Status walked = walk_redis(redis, {budget, seeks_field_deadlines}, walk, findings);
+    if (!walked) return walked;
+    observe(redis);
+    return redis.status();
   }
 
-  // The server's count also shows a write to a key that was compared already. It says nothing if it
-  // includes other databases, or the expiries that a replica gets as deletions.
   Result<bool> check_unchanged() override {
     RedisConnection redis(options_);
-    const ServerFacts earlier = std::exchange(latest_, ask_for_facts(redis));
+    observe(redis);
     if (Status answered = redis.status(); !answered) return answered.error();
-    const bool is_continued = latest_.continues_count_of(earlier);
-    const std::uint64_t growth = latest_.writes() - std::min(latest_.writes(), earlier.writes());
-    if (counts_our_writes(earlier) && counts_our_writes(latest_)) {
-      if (growth == 0) return is_continued;
-      return source_has_changed(fmt::format("its count of writes has grown by {}", growth));
-    }
-    if ((growth > 0 || !is_continued) && !std::exchange(has_warned_, true)) {
-      process::remark(
-          "warning: the source's count of writes has changed. It is a replica or has other "
-          "databases, so the import may miss a write: make sure that its writers were stopped\n");
-    }
-    return true;
+    return watch_.check_writes();
   }
 
+  bool is_verified() const override { return watch_.is_verified(); }
   UnixMs now() const override { return wall_clock() + lead_ + kClockMarginMs; }
 
  private:
-  bool counts_our_writes(const ServerFacts& facts) const {
-    return facts.has_line("role:master") &&
-           facts.databases.size() == facts.databases.count(database_.number());
+  // A failure is kept in the connection.
+  void observe(RedisConnection& redis) {
+    ServerFacts facts = ask_for_facts(redis);
+    observed_at_ = std::chrono::steady_clock::now();
+    if (!redis.replies().ok()) return;
+    if (Status fit = watch_.observe(std::move(facts)); !fit) redis.replies().fail(fit.error());
   }
 
   const RedisOptions options_;
   const Database database_;
-  ServerFacts latest_;
+  ServerWatch watch_;
+  std::chrono::steady_clock::time_point observed_at_;
   const UnixMs lead_;  // The server's clock is ahead of this machine's by at most so much.
-  std::optional<std::uint64_t> longest_string_;
-  bool has_warned_ = false;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Source>> open_redis_source(const RedisOptions& options) {
+Result<std::unique_ptr<Source>> open_redis_source(const RedisOptions& options,
+                                                  bool allows_incomplete) {
   RedisConnection redis(options);
   ServerFacts facts = ask_for_facts(redis);
+  if (Status answered = redis.status(); !answered) return answered.error();
   const std::string name = options.address.name();
-  if (facts.has_line("redis_mode:sentinel") || facts.has_line("server_mode:sentinel")) {
+  if (facts.text("redis_mode") == "sentinel" || facts.text("server_mode") == "sentinel") {
     return bad_input(name + " is a Sentinel: give the address of the primary that it watches");
   }
-  if (facts.has_line("cluster_enabled:1") && !options.is_shard) {
+  if (facts.text("cluster_enabled") == "1" && !options.is_shard) {
     return bad_input(name +
                      " is a node of a Redis Cluster, and has only a part of the keys: import from "
                      "each primary node in turn, with --shard");
   }
+  // A server that is full gets no further command, because each can make it evict keys.
+  ServerWatch watch({options.address.database}, allows_incomplete);
+  if (Status fit = watch.observe(std::move(facts)); !fit) return fit.error();
   const UnixMs before = wall_clock();
   redis.send({"TIME"});
   const UnixMs time = redis.read_time();
@@ -160,10 +114,7 @@ Result<std::unique_ptr<Source>> open_redis_source(const RedisOptions& options) {
         (std::max(time, before) - std::min(time, before)) / 1000,
         time < before ? "earlier" : "later");
   }
-  if (facts.has_line("master_link_status:down")) {
-    process::remark("warning: the source is a replica without its primary, so it may be stale\n");
-  }
-  return {std::make_unique<RedisSource>(options, std::move(facts), time - std::min(time, before))};
+  return {std::make_unique<RedisSource>(options, std::move(watch), time - std::min(time, before))};
 }
 
 }  // namespace steward::cli::importing

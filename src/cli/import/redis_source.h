@@ -8,7 +8,8 @@
 
 namespace steward::cli::importing {
 
-// It prints warnings about the server to standard error.
-Result<std::unique_ptr<Source>> open_redis_source(const RedisOptions& options);
+// It prints warnings about the server to standard error. `allows_incomplete` is as for Doubts.
+Result<std::unique_ptr<Source>> open_redis_source(const RedisOptions& options,
+                                                  bool allows_incomplete);
 
 }  // namespace steward::cli::importing

@@ -1,7 +1,10 @@
 #include "cli/import/redis_walk.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <charconv>
+#include <optional>
 #include <span>
 #include <string>
 #include <unordered_set>
@@ -10,25 +13,26 @@
 
 #include "cli/import/piece_cutter.h"
 #include "common/text.h"
+#include "service/request/reply.h"
 
 namespace steward::cli::importing {
 namespace {
 
-constexpr BytesView kKeysPerScan = "1000";
 constexpr std::uint64_t kMostKeysOfScan = 1 << 16;
-// These bound the replies that the server has to buffer. A larger collection is read in pages.
-constexpr std::uint64_t kMembersPerPage = 1024;
-constexpr std::uint64_t kMembersPerPipeline = 4096;
-constexpr std::uint64_t kStringBytesPerMember = 1024;
 
-bool needs_pages(const Key& key) { return !key.is_string() && key.size > kMembersPerPage; }
+struct MeasuredKey {
+  Key key;
+  ReplySize reply;  // It is the size of the reply that holds the whole key.
+  bool has_usage = false;
+};
 
 class RedisWalk {
  public:
-  RedisWalk(RedisConnection& redis, bool has_long_strings, const Walk& walk, Findings& findings)
+  RedisWalk(RedisConnection& redis, const RedisReading& reading, const Walk& walk,
+            Findings& findings)
       : redis_(redis),
         in_(redis.replies()),
-        has_long_strings_(has_long_strings),
+        reading_(reading),
         walk_(walk),
         findings_(findings),
         cutter_(walk, findings) {}
@@ -39,10 +43,10 @@ class RedisWalk {
     std::uint64_t cursor = walk_.from;
     do {
       cutter_.mark(cursor);
-      redis_.send({"SCAN", std::to_string(cursor), "COUNT", kKeysPerScan});
+      const std::uint64_t count = reading_.budget().keys_per_scan();
+      redis_.send({"SCAN", std::to_string(cursor), "COUNT", std::to_string(count)});
       cursor = read_cursor();
-      std::vector<Key> keys = describe(read_names());
-      measure(keys);
+      std::vector<MeasuredKey> keys = measure(describe(read_names()));
       read_values(keys);
     } while (cursor != 0 && goes_on());
     return cutter_.status() ? redis_.status() : cutter_.status();
@@ -112,36 +116,63 @@ class RedisWalk {
     return keys;
   }
 
-  void measure(std::span<Key> keys) {
-    const auto needs_size = [this](const Key& key) {
-      return !key.is_string() || !walk_.needs_values || has_long_strings_;
-    };
-    for (const Key& key : keys) {
-      if (needs_size(key)) redis_.send({command_that_counts(key.type), key.name});
-    }
-    for (Key& key : keys) {
-      if (needs_size(key)) key.size = static_cast<std::uint64_t>(in_.integer());
-    }
+  // The server may lack MEMORY USAGE, and the key may have gone.
+  std::optional<std::uint64_t> read_usage() {
+    const std::string reply = in_.line();
+    if (!reply.starts_with(':')) return std::nullopt;
+    return kv::parse_integer(BytesView(reply).substr(1));
   }
 
-  void read_values(std::span<Key> keys) {
+  // The cutter refuses a string above the limit by its size, so its value is never fetched.
+  bool fetches(const Key& key) const {
+    return !key.is_string() || (walk_.needs_values && key.size <= limits::kMaxValueBytes);
+  }
+
+  std::vector<MeasuredKey> measure(std::vector<Key> keys) {
+    for (const Key& key : keys) {
+      redis_.send({command_that_counts(key.type), key.name});
+      if (key.is_string()) continue;
+      redis_.send({"MEMORY", "USAGE", key.name, "SAMPLES", std::to_string(kMeasuredMembers)});
+    }
+    std::vector<MeasuredKey> measured;
+    for (Key& key : keys) {
+      key.size = static_cast<std::uint64_t>(in_.integer());
+      const auto usage = key.is_string() ? std::nullopt : read_usage();
+      const ReplySize reply = fetches(key) ? reply_size_of(key, usage) : ReplySize();
+      measured.push_back({std::move(key), reply, usage.has_value()});
+    }
+    return measured;
+  }
+
+  // Returns how many of the first keys one pipeline reads whole. A string needs no pages.
+  std::size_t length_of_pipeline(std::span<const MeasuredKey> keys) const {
+    const ReadBudget budget = reading_.budget();
+    ReplySize sum;
+    std::size_t length = 0;
+    for (const auto& [key, reply, has_usage] : keys) {
+      sum = sum + reply;
+      const bool fits = key.is_string() ? length == 0 || budget.admits(sum)
+                                        : key.size <= kMembersPerPage && budget.admits(sum);
+      if (!fits) break;
+      ++length;
+    }
+    return length;
+  }
+
+  void read_values(std::span<MeasuredKey> keys) {
     while (!keys.empty() && goes_on()) {
-      std::size_t asked = 0;
-      std::uint64_t members = 0;
-      while (asked < keys.size() && members < kMembersPerPipeline && !needs_pages(keys[asked])) {
-        const Key& key = keys[asked++];
-        members += key.is_string() ? key.size / kStringBytesPerMember : key.size;
-        ask_for_whole(key);
-      }
-      for (Key& key : keys.first(asked)) read_whole(std::move(key));
-      if (asked == 0) read_pages(keys[asked++]);
-      keys = keys.subspan(asked);
+      const std::size_t length = length_of_pipeline(keys);
+      for (const MeasuredKey& one : keys.first(length)) ask_for_whole(one.key);
+      for (MeasuredKey& one : keys.first(length)) read_whole(std::move(one.key));
+      read_field_deadlines();
+      if (length == 0) read_pages(keys.front());
+      keys = keys.subspan(std::max<std::size_t>(length, 1));
     }
   }
 
   void ask_for_whole(const Key& key) {
     using enum kv::KeyType;
-    if (key.type == kString && walk_.needs_values) redis_.send({"GET", key.name});
+    if (key.type == kString && fetches(key)) redis_.send({"GET", key.name});
     if (key.type == kHash) redis_.send({"HGETALL", key.name});
     if (key.type == kSet) redis_.send({"SMEMBERS", key.name});
     if (key.type == kList) redis_.send({"LRANGE", key.name, "0", "-1"});
@@ -150,62 +181,120 @@ class RedisWalk {
 
   void read_whole(Key key) {
     if (!goes_on()) return;
-    const kv::KeyType type = key.type;
-    if (type != kv::KeyType::kString) {
-      cutter_.begin(std::move(key));
-      read_members(type);
+    if (!key.is_string()) {
+      cutter_.begin(key);
+      read_members(key);
     } else {
-      auto value = walk_.needs_values ? in_.bulk_or_null() : Bytes();
+      auto value = fetches(key) ? in_.bulk_or_null() : Bytes();
       if (!value) return;
-      if (walk_.needs_values) key.size = value->size();
+      if (fetches(key)) key.size = value->size();
       cutter_.begin(std::move(key));
       cutter_.add(*std::move(value));
     }
     if (in_.ok()) cutter_.end();
   }
 
-  void read_pages(const Key& key) {
+  // A scan ignores its COUNT if the collection has a compact encoding.
+  bool is_scanned_at_once(const Key& key) {
+    if (key.type == kv::KeyType::kList) return false;
+    redis_.send({"OBJECT", "ENCODING", key.name});
+    const std::string header = in_.line();
+    if (!header.starts_with('$') || header == "$-1") return false;
+    const std::string encoding = in_.line();
+    return encoding != "hashtable" && encoding != "skiplist";
+  }
+
+  // Fails if even the smallest page of the collection could make the server evict keys. Without a
+  // measurement, it assumes that a compact collection is as small as the server's defaults keep it.
+  void check_pages(const MeasuredKey& measured, std::uint64_t member_bytes) {
+    const auto& [key, whole, has_usage] = measured;
+    const ReadBudget budget = reading_.budget();
+    if (!has_usage || budget.is_harmless(whole.expected)) return;
+    if (budget.is_harmless(member_bytes) && !is_scanned_at_once(key)) return;
+    in_.fail(bad_input(fmt::format(
+        "reading the key {} could make the source evict keys, because too little of its maxmemory "
+        "is free for the reply: {}",
+        in_quotes(key.name), kRemedyForEviction)));
+  }
+
+  void read_pages(const MeasuredKey& measured) {
+    const auto& [key, whole, has_usage] = measured;
+    std::uint64_t member_bytes = whole.expected / std::max<std::uint64_t>(key.size, 1);
+    check_pages(measured, member_bytes);
     cutter_.begin(key);
     std::uint64_t next = 0;  // a rank or a cursor
     do {
+      const std::uint64_t count = reading_.budget().members_per_page(key, whole, member_bytes);
+      const std::uint64_t offset = in_.offset();
       if (key.type == kv::KeyType::kList) {
-        const std::uint64_t end = next + kMembersPerPage;
+        const std::uint64_t end = next + count;
         redis_.send({"LRANGE", key.name, std::to_string(next), std::to_string(end - 1)});
         next = end < key.size ? end : 0;
       } else {
         redis_.send({command_that_scans(key.type), key.name, std::to_string(next), "COUNT",
-                     std::to_string(kMembersPerPage)});
+                     std::to_string(count)});
         next = read_cursor();
       }
-      read_members(key.type);
+      const std::uint64_t members = std::max<std::uint64_t>(read_members(key), 1);
+      // Pages shrink at once if the members grow, and at most double if they shrink.
+      member_bytes = std::max((in_.offset() - offset) / members, member_bytes / 2);
+      read_field_deadlines();
     } while (next != 0 && goes_on());
     if (in_.ok()) cutter_.end();
   }
 
-  void read_members(kv::KeyType type) {
+  // Returns the number of members in the reply.
+  std::uint64_t read_members(const Key& key) {
     const std::uint64_t words = in_.array();
-    expect(words % words_per_member(type) == 0);
+    expect(words % words_per_member(key.type) == 0);
+    const bool keeps_fields = reading_.seeks_field_deadlines && key.type == kv::KeyType::kHash;
+    std::vector<Bytes> fields;
     for (std::uint64_t i = 0; i < words && goes_on(); ++i) {
       Bytes word = in_.bulk();
+      if (keeps_fields && i % 2 == 0) fields.push_back(word);
       if (in_.ok()) cutter_.add(std::move(word));
+      if (fields.size() == kMembersPerPage) ask_for_deadlines(key, std::exchange(fields, {}));
+    }
+    if (!fields.empty()) ask_for_deadlines(key, fields);
+    return words / words_per_member(key.type);
+  }
+
+  void ask_for_deadlines(const Key& hash, const std::vector<Bytes>& fields) {
+    redis_.send({"HPEXPIRETIME", hash.name, "FIELDS", std::to_string(fields.size())}, fields);
+    asked_hashes_.push_back(hash.name);
+  }
+
+  // These replies follow all others of the pipeline.
+  void read_field_deadlines() {
+    for (const Bytes& name : std::exchange(asked_hashes_, {})) {
+      if (!goes_on()) return;
+      bool has_deadline = false;
+      for (std::uint64_t left = in_.array(); left > 0 && in_.ok(); --left) {
+        has_deadline |= in_.integer() > 0;
+      }
+      if (has_deadline && std::exchange(reported_hash_, name) != name) {
+        findings_.add(Finding::kFieldDeadlines, in_quotes(name));
+      }
     }
   }
 
   RedisConnection& redis_;
   RespReader& in_;
-  const bool has_long_strings_;
+  const RedisReading& reading_;
   const Walk& walk_;
   Findings& findings_;
   PieceCutter cutter_;
   std::unordered_set<Bytes> names_of_page_;
+  std::vector<Bytes> asked_hashes_;  // A reply to HPEXPIRETIME is outstanding for each.
+  std::optional<Bytes> reported_hash_;
   bool tells_deadlines_ = true;
 };
 
 }  // namespace
 
-Status walk_redis(RedisConnection& redis, bool has_long_strings, const Walk& walk,
+Status walk_redis(RedisConnection& redis, const RedisReading& reading, const Walk& walk,
                   Findings& findings) {
-  return RedisWalk(redis, has_long_strings, walk, findings).run();
+  return RedisWalk(redis, reading, walk, findings).run();
 }
 
 }  // namespace steward::cli::importing

@@ -2,16 +2,22 @@
 // blocks the server for long. A position is a cursor of SCAN.
 #pragma once
 
+#include <functional>
+
+#include "cli/import/read_budget.h"
 #include "cli/import/redis_connection.h"
 #include "cli/import/source.h"
 
 namespace steward::cli::importing {
 
-inline constexpr std::uint64_t kLongStringBytes = 16 << 10;
+struct RedisReading {
+  // The walk calls it only while no reply is outstanding, so it may use the connection.
+  std::function<ReadBudget()> budget;
+  bool seeks_field_deadlines = false;  // It needs Redis 7.4 or Valkey 9.
+};
 
-// Unless the server `has_long_strings`, the walk asks for strings without measuring them first.
 // After a failure, replies may be outstanding on the connection.
-Status walk_redis(RedisConnection& redis, bool has_long_strings, const Walk& walk,
+Status walk_redis(RedisConnection& redis, const RedisReading& reading, const Walk& walk,
                   Findings& findings);
 
 }  // namespace steward::cli::importing

@@ -23,6 +23,7 @@ void RespReader::seek(std::uint64_t offset) {
     filled_ = 0;
   }
   next_ = offset - start_;
+  has_met_end_ = false;
 }
 
 std::optional<char> RespReader::peek() {
@@ -30,6 +31,7 @@ std::optional<char> RespReader::peek() {
     start_ += std::exchange(next_, 0);
     const auto read = input_(start_, buffer_);
     filled_ = read ? *read : 0;
+    has_met_end_ = read && *read == 0;
     if (!read) fail(read.error());
   }
   return ok() && next_ < filled_ ? std::optional(buffer_[next_]) : std::nullopt;

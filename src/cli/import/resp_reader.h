@@ -30,7 +30,8 @@ class RespReader {
   void fail(Error error);
 
   std::uint64_t offset() const { return start_ + next_; }
-  void seek(std::uint64_t offset);  // only for files
+  bool has_met_end() const { return has_met_end_; }  // It refers to the last read of the input.
+  void seek(std::uint64_t offset);                   // only for files
 
   std::optional<char> peek();  // It is nullopt at the end.
   std::string line();          // without its end, which may lack the carriage return
@@ -54,6 +55,7 @@ class RespReader {
   std::uint64_t start_ = 0;  // the offset of the buffer
   std::size_t filled_ = 0;
   std::size_t next_ = 0;
+  bool has_met_end_ = false;
   Status status_;
 };
 

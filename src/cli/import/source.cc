@@ -1,8 +1,22 @@
 #include "cli/import/source.h"
 
+#include <fmt/format.h>
+
 #include <utility>
 
+#include "process/output.h"
+
 namespace steward::cli::importing {
+
+Status Doubts::raise(const Error& reason, BytesView remedy) {
+  if (!are_allowed_) {
+    return Error{reason.code, fmt::format("{}. {}, or accept an incomplete copy with "
+                                          "--allow-incomplete",
+                                          reason.message, remedy)};
+  }
+  if (raised_.insert(reason.message).second) process::remark("warning: {}\n", reason.message);
+  return {};
+}
 
 Status walk_again(Source& source, const Walk& walk) {
   Findings findings;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -56,20 +57,39 @@ struct Database {
   std::optional<std::uint64_t> chosen = {};
 
   std::uint64_t number() const { return chosen.value_or(0); }
-  Finding finding_for_others() const {
-    return chosen ? Finding::kOmittedDatabase : Finding::kFurtherDatabase;
+  void report_other(std::uint64_t other, Findings& findings) const {
+    findings.add(chosen ? Finding::kOmittedDatabase : Finding::kFurtherDatabase,
+                 "database " + std::to_string(other));
   }
+};
+
+// The reasons for which a copy may lack keys or writes. Each ends the import, unless the operator
+// has given --allow-incomplete.
+class Doubts {
+ public:
+  explicit Doubts(bool are_allowed) : are_allowed_(are_allowed) {}
+
+  // Returns `reason` with the remedy, which is a sentence. An allowed reason only prints a warning.
+  Status raise(const Error& reason, BytesView remedy);
+  bool is_empty() const { return raised_.empty(); }
+
+ private:
+  bool are_allowed_;
+  std::set<std::string> raised_;
 };
 
 class Source {
  public:
   virtual ~Source() = default;
 
-  // An obstacle is in `findings` before the piece that has it is visited.
+  // An obstacle is in `findings` before the piece that has it is visited, except that a server's
+  // deadlines on fields are found afterwards.
   virtual Status walk(const Walk& walk, Findings& findings) = 0;
   // Fails if the source shows a write since it was opened or last asked. It returns false if the
   // source's count of writes was reset in that time, which may hide one.
   virtual Result<bool> check_unchanged() = 0;
+  // It is false after a warning that the source may lack keys or hide writes.
+  virtual bool is_verified() const = 0;
   // No key with a later deadline has expired, by the source's clock or by this machine's.
   virtual UnixMs now() const = 0;
 };

@@ -49,7 +49,12 @@ Result<SnapshotCertificate> certify_recent(const ClusterConfig& config, SiteClie
                                            SnapshotServers& servers, const bool& has_epoch_ended) {
   const Sequence first = client.seen();
   for (const Sequence lead : kLeads) {
-    if (has_epoch_ended) break;
+    // The code of this error tells the caller that no other site would do better.
+    if (has_epoch_ended) {
+      return Error{ErrorCode::kUnhealthy,
+                   "the configuration has changed while the servers certified a state: see "
+                   "`steward status`, and repeat the command"};
+    }
     const Sequence target = client.seen() + lead;
     servers.hold(target);
     while (client.seen() < target) {
@@ -91,12 +96,13 @@ Status HeldState::certify(const process::OwnClient& own, const Options& options)
   auto client = SiteClient::open(backend);
   if (!client) return client.error();
   client_ = *std::move(client);
-  if (options.age != Age::kPresent) {
+  is_recent_ = options.age == Age::kRecent;
+  if (is_recent_) {
     const Result<Bytes> ordered = client_->restore({});
-    if (!ordered && options.age == Age::kRecent) return ordered.error();
-    Status allowed = ordered ? check_may_take_snapshot(*client_, config, *ordered) : Status();
-    if (!allowed) return allowed;
-    is_recent_ = ordered.ok();
+    if (!ordered) return ordered.error();
+    if (Status allowed = check_may_take_snapshot(*client_, config, *ordered); !allowed) {
+      return allowed;
+    }
   }
   auto servers = SnapshotServers::open(own, options.site, options.trusts_site);
   if (!servers) return servers.error();

@@ -15,7 +15,7 @@ class HeldState {
  public:
   // A recent state has every acknowledged write. The present one needs no ordering, and may be
   // stale.
-  enum class Age : std::uint8_t { kRecent, kRecentIfPossible, kPresent };
+  enum class Age : std::uint8_t { kRecent, kPresent };
   struct Options {
     SiteId site = 0;
     Duration deadline{0};  // of each update

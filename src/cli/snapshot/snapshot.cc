@@ -3,10 +3,12 @@
 #include <fmt/ranges.h>
 
 #include <chrono>
+#include <memory>
 #include <utility>
 
 #include "cli/snapshot/held_state.h"
 #include "cli/snapshot/progress.h"
+#include "cli/snapshot/site_choice.h"
 #include "cli/snapshot/size_counter.h"
 #include "cli/snapshot/snapshot_files.h"
 #include "cli/snapshot/snapshot_servers.h"
@@ -79,27 +81,42 @@ std::string signers_of(const epochs::Epoch& epoch, const SnapshotCertificate& ce
 // Servers forget the state that they hold when their epoch ends, so there is one attempt in each.
 class SnapshotCopy {
  public:
-  // `options` and `writer` outlive it.
-  SnapshotCopy(const SiteClientOptions& options, bool never_stale, process::OwnClient own,
+  // `writer` outlives it.
+  SnapshotCopy(SiteClientOptions options, bool allows_stale, process::OwnClient own,
                SnapshotWriter& writer)
-      : options_(options), never_stale_(never_stale), own_(std::move(own)), writer_(writer) {}
+      : options_(std::move(options)),
+        allows_stale_(allows_stale),
+        own_(std::move(own)),
+        writer_(writer) {}
 
   Status run(const std::string& directory) {
-    SiteId site = options_.site;
     while (true) {
-      Status copied = attempt(site);
+      Status copied = attempt();
       if (copied) return finish(directory);
-      if (!follow_to_next_epoch(own_, site)) return copied;
+      if (!follow_to_next_epoch(own_, options_.site)) return copied;
       Status begun = writer_.begin_again(manifest_.certificate.digest, earlier_);
       if (!begun) return begun;
     }
   }
 
  private:
-  Status attempt(SiteId site) {
-    using enum HeldState::Age;
-    const auto opened = HeldState::open(
-        own_, {site, options_.deadline, never_stale_ ? kRecent : kRecentIfPossible});
+  Result<std::unique_ptr<HeldState>> hold_state() {
+    std::unique_ptr<HeldState> held;
+    const auto begin = [&](SiteId site, bool is_recent) -> Status {
+      using enum HeldState::Age;
+      auto opened =
+          HeldState::open(own_, {site, options_.deadline, is_recent ? kRecent : kPresent});
+      if (!opened) return opened.error();
+      held = *std::move(opened);
+      return {};
+    };
+    const Status begun = begin_at_best_site(own_.config(), options_, allows_stale_, begin);
+    if (!begun) return begun.error();
+    return held;
+  }
+
+  Status attempt() {
+    const auto opened = hold_state();
     if (!opened) return opened.error();
     HeldState& held = **opened;
     const SnapshotCertificate& certificate = held.certificate();
@@ -128,8 +145,8 @@ class SnapshotCopy {
     return {};
   }
 
-  const SiteClientOptions& options_;
-  const bool never_stale_;
+  SiteClientOptions options_;  // Its site has the number of the epoch that `own_` knows.
+  const bool allows_stale_;
   process::OwnClient own_;
   SnapshotWriter& writer_;
   EarlierPieces earlier_;
@@ -140,7 +157,7 @@ class SnapshotCopy {
 }  // namespace
 
 Status take_snapshot(const SiteClientOptions& options, const std::string& directory,
-                     bool never_stale) {
+                     bool allows_stale) {
   if (directory == "-") {
     return bad_input(
         "a snapshot is a directory, and cannot go to standard output: name a new directory, and "
@@ -152,7 +169,7 @@ Status take_snapshot(const SiteClientOptions& options, const std::string& direct
   if (Status site = process::check_site((*own)->config(), options.site); !site) return site;
   const auto writer = SnapshotWriter::create(directory);
   if (!writer) return writer.error();
-  return SnapshotCopy(options, never_stale, **own, **writer).run(directory);
+  return SnapshotCopy(options, allows_stale, **own, **writer).run(directory);
 }
 
 Status verify_snapshot(const OperatorOptions& options, const std::string& directory) {

@@ -7,9 +7,9 @@
 
 namespace steward::cli {
 
-// With `never_stale` it fails if the cluster orders nothing within the deadline of `options`.
+// Unless it `allows_stale`, it fails if no site orders an update within the deadline of `options`.
 Status take_snapshot(const SiteClientOptions& options, const std::string& directory,
-                     bool never_stale);
+                     bool allows_stale);
 
 // It trusts the cluster file, cluster.pub and the chain files that `options` lead to, and reads no
 // secret key.

@@ -59,6 +59,7 @@ struct TextSource final : Source {
     return walk_file({"file", input_of(text), {}, time}, walk, findings);
   }
   Result<bool> check_unchanged() override { return resets-- <= 0; }
+  bool is_verified() const override { return true; }
   UnixMs now() const override { return time; }
 };
 
@@ -130,7 +131,7 @@ struct ImportRig {
   }
 
   Result<Tally> copy(const AfterCopy& after_copy = [](const Tally&) { return Status(); }) {
-    const auto checked = check_source(source);
+    const auto checked = check_source(source, target);
     return checked ? copy_source(source, target, *checked, after_copy) : checked;
   }
 
