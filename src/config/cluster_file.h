@@ -3,7 +3,9 @@
 // them.
 #pragma once
 
+#include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "steward/cluster_config.h"
@@ -19,6 +21,7 @@ struct LocalSettings {
 struct ClusterFile {
   ClusterConfig config;
   LocalSettings local;
+  std::set<std::size_t> sites_without_gateway_host;  // by number
 };
 
 // These have the errors of parse_cluster_config and load_cluster_config.

@@ -192,7 +192,7 @@ SiteConfig read_site(TableReader& reader) {
   reader.integer("faults", site.faults);
   read_servers(reader, site);
   read_executors(reader, site);
-  // Where the servers are, unless it is said otherwise.
+  // Chains sign this default, but a gateway does not use it (config/gateway_host.h).
   if (!site.servers.empty()) site.gateway_host = site.servers.front().host;
   reader.text("gateway_host", site.gateway_host);
   reader.integer("gateway_port", site.gateway_port);
@@ -328,6 +328,9 @@ Result<config::ClusterFile> config::parse_cluster_file(const std::string& toml,
   if (const auto violation = config::find_violation(file.config)) {
     mistakes.add(locate(table, violation->key), violation->key, violation->reason);
     return mistakes.first();
+  }
+  for (std::size_t i = 0; i < file.config.sites.size(); ++i) {
+    if (!table["site"][i]["gateway_host"]) file.sites_without_gateway_host.insert(i);
   }
   return file;
 }
