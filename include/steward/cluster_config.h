@@ -140,7 +140,7 @@ struct ClusterConfig {
   std::uint64_t epoch = 0;
   WideProtocol wide = WideProtocol::kPaxos;
   std::uint32_t site_faults = 0;  // F: sites that may fail (crash, or lie under wide pbft)
-  // Whether gateways may serve a network without asking for a password or a client's certificate.
+  // It has no effect, because only `steward gateway --unprotected` opens a gateway. Chains sign it.
   bool open_gateways = true;
   std::vector<SiteConfig> sites;
   TopologyConfig topology;

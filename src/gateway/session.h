@@ -44,7 +44,8 @@ struct Session {
 
   std::uint64_t id = 0;
   bool authenticated = true;
-  kv::Login login;  // The user "default" has the empty name here.
+  kv::Login login;                              // The user "default" has the empty name here.
+  std::optional<crypto::Digest> file_password;  // of that login, if the password file had it
   std::shared_ptr<const PasswordCheck> password_check;  // of the login that is next
   std::string address;
   std::string local_address;
@@ -117,7 +118,7 @@ struct Shared {
   Refusals failed_handshakes;
   Refusals rejected;  // since there is no room
   Refusals evicted;   // for what they kept from others
-  Refusals revoked;   // Their user or password was removed.
+  Refusals revoked;   // Their user, password or certificate was revoked.
   Users users;
   Permissions permissions;
   AclLog acl_log{host};
@@ -130,6 +131,9 @@ struct Shared {
   std::map<std::uint64_t, const Session*> sessions;
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;
   std::function<bool()> tries_quorum_reads = [] { return false; };  // as in connect::Backend
+  std::function<bool()> reaches_cluster = [] { return true; };      // as in GatewayOptions
+  bool refuses_pops = false;        // The gateway has begun to stop.
+  std::optional<Instant> last_pop;  // when a client last got an element, which may be a job
   kv::SenderClock clock{host.random()};
 };
 

@@ -27,9 +27,8 @@ def exchange(port, data):
 
 class Access(ClusterCase):
     """Beside the gateways of a cluster that knows nothing of passwords, one for each way to lock
-    them. `open_gateways = false` does not concern them: they listen on this machine only."""
+    them."""
 
-    top = ("open_gateways = false",)
     clients = ("password", "tls", "mutual")
 
     @classmethod
@@ -107,17 +106,18 @@ class Access(ClusterCase):
         self.run_client(PYTHON, "-B", REDIS_PY, port, PASSWORD)
 
     def test_passwords_change_without_a_pause(self):
-        """Both are good for a while, and who is connected stays so."""
+        """Both are good for a while. Then the connections of the old one end."""
         with Redis("127.0.0.1", self.password, timeout_s=PATIENCE_S) as old:
             self.assertEqual(old.command("AUTH", PASSWORD), b"OK")
             self.write_passwords(PASSWORD, "new one")
             wait_for("the new password opens",
                      lambda: self.cli(self.password, "-a", "new one", "PING") == "PONG")
             self.assertEqual(self.cli(self.password, "-a", PASSWORD, "PING"), "PONG")
+            self.assertEqual(old.command("PING"), b"PONG")
             self.write_passwords("new one")
             wait_for("the old password does not",
                      lambda: "WRONGPASS" in self.cli(self.password, "-a", PASSWORD, "PING"))
-            self.assertEqual(old.command("PING"), b"PONG")
+            self.assertRaises(OSError, old.command, "PING")
         self.write_passwords(PASSWORD)
         wait_for("the old password opens again",
                  lambda: self.cli(self.password, "-a", PASSWORD, "PING") == "PONG")

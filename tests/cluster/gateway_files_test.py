@@ -1,12 +1,14 @@
-"""What a gateway makes of its files of passwords, certificates and revocation lists. It answers AUTH
-and PING itself, so no server runs."""
+"""What a gateway makes of its files of passwords, certificates and revocation lists, and of long
+pipelines. It answers AUTH, PING and ECHO itself, so no server runs."""
 
 import os
+import re
 import socket
 import ssl
 import subprocess
 import tempfile
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
@@ -131,6 +133,10 @@ class GatewayFiles(unittest.TestCase):
         except OSError as error:
             return getattr(error, "reason", "closed")
 
+    def connect(self, name):
+        plain = self.enterContext(socket.create_connection(("127.0.0.1", self.port), PATIENCE_S))
+        return self.enterContext(self.client(name).wrap_socket(plain))
+
     def admitted(self, names=("ann", "bob", "eve")):
         return [name for name in names if self.ask(self.client(name)) == "+PONG"]
 
@@ -187,6 +193,72 @@ class GatewayFiles(unittest.TestCase):
         self.assertNotEqual(self.ask(eve, session=session), "+PONG")
         self.wait_for_log("certificate revoked")
         self.assertEqual(self.admitted(), ["ann", "bob"])
+
+    def test_open_connections_end_with_their_certificates(self):
+        self.start()
+        ann, bob, eve = map(self.connect, ("ann", "bob", "eve"))
+        for one in ann, bob, eve:
+            one.sendall(b"PING\r\n")
+            self.assertEqual(one.recv(100), b"+PONG\r\n")
+        self.append(self.list_revoking("intermediate", "eve", "pem"))
+        self.assertEqual(eve.recv(100), b"")
+        self.wait_for_log("its certificate is not accepted any more: certificate revoked")
+        bob.sendall(b"PING\r\n")
+        self.assertEqual(bob.recv(100), b"+PONG\r\n")
+        self.write("ca", "intermediate.crt")
+        self.assertEqual(ann.recv(100), b"")
+        bob.sendall(b"PING\r\n")
+        self.assertEqual(bob.recv(100), b"+PONG\r\n")
+
+    def test_a_handshake_that_began_before_a_revocation_admits_nobody(self):
+        self.start()
+        plain = self.enterContext(socket.create_connection(("127.0.0.1", self.port), PATIENCE_S))
+        self.assertEqual(self.admitted(["ann"]), ["ann"])  # so the first one has been accepted
+        self.append(self.list_revoking("root", "ann", "pem"))
+        self.wait_for_log("took up the changed authorities")
+        with self.client("ann").wrap_socket(plain) as ann:
+            self.assertEqual(ann.recv(100), b"")
+
+    def test_the_certificate_of_the_manual_is_not_that_of_an_authority(self):
+        """Clients that use rustls refuse such a certificate from a server."""
+        manual = (Path(__file__).parents[2] / "docs" / "keys.md").read_text().replace("\\\n", " ")
+        self.openssl(re.search("openssl (req -x509 .*)", manual)[1])
+        shown = subprocess.check_output(["openssl", "x509", "-in", "gateway.crt", "-text"],
+                                        cwd=self.files, text=True, timeout=PATIENCE_S)
+        self.assertIn("CA:FALSE", shown)
+        self.assertNotIn("CA:TRUE", shown)
+        self.start()
+        ann = self.client("ann")
+        ann.load_verify_locations(self.files / "gateway.crt")
+        self.assertEqual(self.ask(ann), "+PONG")
+
+    def test_info_is_answered_without_servers(self):
+        self.start()
+        self.assertIn("# Server", self.ask(self.client("ann"), "INFO"))
+
+    def test_a_pipeline_that_is_sent_whole_is_answered_or_closed(self):
+        self.put("passwords", "secret\n")
+        self.start("--password-file", "passwords")
+        reply = b"$50000\r\n" + b"v" * 50_000 + b"\r\n"
+        echo = b"*2\r\n$4\r\nECHO\r\n" + reply
+        ann, bob, stranger = map(self.connect, ("ann", "bob", "eve"))
+        for one in ann, bob:
+            one.sendall(b"AUTH secret\r\n")
+            self.assertEqual(one.recv(100), b"+OK\r\n")
+        ann.sendall(echo * 800)
+        with ann.makefile("rb") as replies:
+            self.assertTrue(replies.read(len(reply) * 800) == reply * 800)
+
+        def send_until_closed(connection, commands):
+            with self.assertRaises((ConnectionError, ssl.SSLError)):
+                while True:
+                    connection.sendall(commands)
+
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(send_until_closed, (bob, stranger), (echo, b"PING\r\n" * 1000)))
+        self.wait_for_log("its pipeline does not fit into the gateway's memory")
+        ann.sendall(b"PING\r\n")
+        self.assertEqual(ann.recv(100), b"+PONG\r\n")
 
     def test_a_revoked_intermediate_is_not_trusted_for_being_in_the_file(self):
         self.revoke("root", "intermediate")

@@ -223,8 +223,24 @@ class Installed(unittest.TestCase):
         for wrong, reason in ("127.0.0.010", "ambiguous"), ("n4:0", "port"), ("n4:x", "not an IP"):
             self.expect(run(*self.member("n4"), "--listen", wrong), BAD_INPUT, "--listen", reason)
 
-    def test_an_address_of_another_machine(self):
+    def test_a_gateway_listens_on_the_loopback_by_default(self):
         self.edit_cluster('gateway_host = "127.0.0.1"\n', "")
+        self.assertIn(f"clients on 127.0.0.1:{self.gateway_port}", self.start(*GATEWAY).read_text())
+
+    def test_only_the_command_line_opens_a_gateway_to_anybody(self):
+        self.edit_cluster('gateway_host = "127.0.0.1"', 'gateway_host = "n0"')
+        self.edit_cluster("site_faults", "open_gateways = true\nsite_faults")
+        self.expect(run(*GATEWAY), BAD_INPUT, "10.9.0.1", "--password-file", "--unprotected")
+        self.edit_cluster("open_gateways = true", "open_gateways = false")
+        self.assertRegex(self.start(*GATEWAY, "--unprotected").read_text(), " W .*anybody who")
+        passwords = self.directory / "passwords"
+        passwords.touch(0o600)
+        passwords.write_text("secret\n")
+        log = self.start(*GATEWAY, f"--port={self.other_port}", "--password-file", passwords)
+        self.assertIn(f"clients on 10.9.0.1:{self.other_port}", log.read_text())
+
+    def test_an_address_of_another_machine(self):
+        self.edit_cluster('gateway_host = "127.0.0.1"', 'gateway_host = "n0"')
         system("ip", "address", "delete", "10.9.0.1/32", "dev", "lo")
         self.expect(run(*GATEWAY), ERROR, "does not have that address", "gateway_host", "--host")
         # This may pass, so a supervisor is to try again.
@@ -232,8 +248,8 @@ class Installed(unittest.TestCase):
                     "does not have that address", "--listen")
 
     def test_an_address_that_goes_and_a_name_that_moves(self):
-        self.edit_cluster("open_gateways = false", "open_gateways = true")
-        logs = [self.start(*self.member("n0")), self.start(*GATEWAY, "--host", "n0")]
+        logs = [self.start(*self.member("n0")),
+                self.start(*GATEWAY, "--host", "n0", "--unprotected")]
         system("ip", "address", "delete", "10.9.0.1/32", "dev", "lo")
         self.wait_for_logs(logs, "no longer has the address 10.9.0.1")
         system("ip", "address", "add", "10.9.0.1/32", "dev", "lo")

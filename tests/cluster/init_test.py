@@ -116,6 +116,8 @@ class Init(unittest.TestCase):
     def test_a_cluster_file_of_ones_own(self):
         self.init("--cluster", Path(__file__).parents[2] / "examples" / "steward-3x4.toml")
         self.assertEqual(self.cluster()["wide"], "steward")
+        self.assertNotIn("open_gateways", self.cluster())
+        self.assertNotIn("gateway_host", self.cluster()["site"][0])
         self.assertEqual(self.cluster()["recovery"], "epoch")
 
     def test_it_turns_compression_on_and_says_how_to_turn_it_off(self):

@@ -453,8 +453,10 @@ TEST_F(Blocking, AStoppingGatewayAnswersItsWaiters) {
   on_gateway_thread([this] { second_->stop(60s, [] {}); });
   EXPECT_EQ(asleep.receive_all(), "-CLUSTERDOWN the gateway is stopping: nothing was done\r\n");
   on_gateway_thread([this] { observed_.release(true); });
-  EXPECT_EQ(trying.receive_all(), encode({"q", "x"}));
+  EXPECT_EQ(trying.receive_all(),
+            "-CLUSTERDOWN the gateway is stopping: it returns what this pop has taken\r\n");
   await([this] { return observed_.changes == 4; });
+  EXPECT_EQ(client().say("LRANGE q 0 -1"), encode({"x"}));
 }
 
 }  // namespace

@@ -67,6 +67,24 @@ TEST_F(GatewayTest, HiredisPipelinesKeepTheirOrder) {
   }
 }
 
+// hiredis writes all commands before it reads. They are far more than the sockets hold.
+TEST_F(GatewayTest, APipelineThatIsSentWholeEnds) {
+  const auto client = connect();
+  ASSERT_EQ(redisSetTimeout(client.get(), {30, 0}), REDIS_OK);
+  constexpr int kPairs = 2000;
+  const Bytes text(20'000, 'v');
+  for (int i = 0; i < kPairs; ++i) {
+    redisAppendCommand(client.get(), "ECHO %s", text.c_str());
+    redisAppendCommand(client.get(), "INCR n");
+  }
+  for (int i = 0; i < 2 * kPairs; ++i) {
+    void* raw = nullptr;
+    ASSERT_EQ(redisGetReply(client.get(), &raw), REDIS_OK) << client->errstr;
+    const Reply reply(static_cast<redisReply*>(raw), freeReplyObject);
+    ASSERT_TRUE(i % 2 == 0 ? reply->str == text : reply->integer == i / 2 + 1) << i;
+  }
+}
+
 TEST_F(GatewayTest, BigValuesAndBigPipelines) {
   const auto client = connect();
   const Bytes value(limits::kMaxValueBytes, 'v');

@@ -23,7 +23,8 @@ class LockedGatewayTest : public GatewayTest {
     ::chmod((directory_ + "/password").c_str(), 0600);
     shell("cd " + directory_ +
           " && openssl req -x509 -newkey rsa:2048 -noenc -days 2 -subj /CN=gateway "
-          "-addext subjectAltName=IP:127.0.0.1 -keyout key -out certificate");
+          "-addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE "
+          "-keyout key -out certificate");
   }
   static void TearDownTestSuite() { std::filesystem::remove_all(directory_); }
 
@@ -76,6 +77,46 @@ TEST_F(LockedGatewayTest, BlankLinesWithoutEndHinderNobody) {
   sender.join();
   ASSERT_TRUE(reply);
   EXPECT_STREQ(reply->str, "OK");
+}
+
+class ChangingPasswordsTest : public LockedGatewayTest {
+ protected:
+  gateway::GatewayOptions options() override {
+    write_passwords("leaked\nkept\n");
+    gateway::GatewayOptions options;
+    options.max_connections = 50;
+    options.access.passwords = directory_ + "/changing";
+    return options;
+  }
+  static void write_passwords(const char* lines) {
+    std::ofstream(directory_ + "/changing") << lines;
+    ::chmod((directory_ + "/changing").c_str(), 0600);
+  }
+  auto log_in(std::string_view password) {
+    auto client = connect();
+    redisSetTimeout(client.get(), {30, 0});
+    EXPECT_STREQ(ask(client.get(), {"AUTH", password})->str, "OK");
+    return client;
+  }
+};
+
+TEST_F(ChangingPasswordsTest, ARemovedPasswordClosesItsConnections) {
+  const auto idle = log_in("leaked");
+  const auto subscriber = log_in("leaked");
+  const auto waiter = log_in("leaked");
+  const auto other = log_in("kept");
+  const auto renewed = log_in("leaked");
+  ask(renewed.get(), {"AUTH", "kept"});
+  ask(subscriber.get(), {"SUBSCRIBE", "news"});
+  constexpr std::string_view kPop = "BLPOP q 0\r\n";
+  ASSERT_GT(::write(waiter->fd, kPop.data(), kPop.size()), 0);
+  write_passwords("kept\n");
+  for (const int socket : {idle->fd, subscriber->fd, waiter->fd}) {
+    char byte = 0;
+    ASSERT_EQ(::recv(socket, &byte, 1, 0), 0);
+  }
+  EXPECT_EQ(ask(other.get(), {"RPUSH", "q", "job"})->integer, 1);
+  EXPECT_STREQ(ask(renewed.get(), {"LPOP", "q"})->str, "job");
 }
 
 class TlsGatewayTest : public LockedGatewayTest {

@@ -162,6 +162,17 @@ TEST_F(Acl, TheRuleOfTheKeyBindsLocalCommandsAndMayHideUsers) {
   EXPECT_FALSE(has(one.say("INFO"), "# Keyspace"));
 }
 
+TEST_F(Acl, TheRightToInfoIncludesTheNumberOfKeysAndNothingElse) {
+  set_rule("probe", "on >one ~a +ping +echo +info +set");
+  RawClient one = client();
+  one.say("AUTH probe one");
+  EXPECT_TRUE(has(one.say("SET a 1\nINFO keyspace"), "db0:keys=1,"));
+  const Bytes replies = one.say("SET b 1\nINFO\nSET b 1\nDBSIZE");
+  EXPECT_TRUE(has(replies, "db0:keys=1,"));
+  EXPECT_TRUE(has(replies, "no permissions to run the 'dbsize' command"));
+  EXPECT_EQ(client().say("EXISTS b"), ":0\r\n");
+}
+
 TEST_F(Acl, ASubscriberCannotBecomeAnotherUser) {
   set_rule("ann", "on >one +@all");
   RawClient one = client();

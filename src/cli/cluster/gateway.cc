@@ -16,6 +16,7 @@
 #include "client/cluster_options.h"
 #include "client/connect/cluster_backend.h"
 #include "common/log.h"
+#include "config/gateway_host.h"
 #include "config/units.h"
 #include "gateway/socket/event_loop.h"
 #include "process/backend.h"
@@ -42,6 +43,7 @@ struct GatewayFlags {
   bool linearizable = false;
   bool unnamed_apart = false;
   bool any_database = false;
+  bool unprotected = false;
   std::string subscriber_timeout = "off";
   gateway::AccessFiles access;
   process::LogFlags log;
@@ -66,13 +68,18 @@ Result<gateway::GatewayOptions> gateway_options(const GatewayFlags& flags,
   gateway::GatewayOptions listen;
   listen.servers = client::servers_for(cluster, id).size();
   listen.window_scale = wire::window_scale(cluster);
-  listen.host = flags.host.empty() ? site.gateway_host : flags.host;
+  listen.host = flags.host;
+  if (listen.host.empty()) {
+    const auto file = config::load_cluster_file(flags.connection.cluster);
+    if (!file) return file.error();
+    listen.host = config::gateway_host(*file, site);
+  }
   listen.port = flags.port.value_or(site.gateway_port);
   listen.linearizable_reads = flags.linearizable;
   listen.accountability = cluster.accountability.enabled;
   listen.unnamed_apart = flags.unnamed_apart;
   listen.access = flags.access;
-  listen.may_be_open = cluster.open_gateways;
+  listen.may_be_open = flags.unprotected;
   listen.any_database = flags.any_database;
   if (flags.subscriber_timeout == "off") return listen;
   const auto timeout = config::parse_duration(flags.subscriber_timeout);
@@ -98,7 +105,7 @@ int run(const GatewayFlags& flags) {
   if (!found) return process::report(found.error());
   const ClusterConfig* config = &own->config();
   const SiteConfig& site = found->listed;
-  const auto listen = gateway_options(flags, *config, site, found->id);
+  auto listen = gateway_options(flags, *config, site, found->id);
   if (!listen) return process::report(listen.error());
   const Status logging = process::open_log(flags.log, "gateway " + site.name);
   if (!logging) return process::report(logging.error());
@@ -124,6 +131,7 @@ int run(const GatewayFlags& flags) {
   };
   auto backend = connect::ClusterBackend::open(context, std::move(options));
   if (!backend) return process::report(backend.error());
+  listen->reaches_cluster = [&backend] { return (*backend)->has_enough_servers(); };
   auto gateway = gateway::Gateway::listen(context, *listen, **backend);
   if (!gateway) return process::report(gateway.error());
   addresses = (*gateway)->addresses();
@@ -153,7 +161,8 @@ void add_access_options(process::Verb verb, gateway::AccessFiles& access) {
   };
   add("--password-file", access.passwords,
       "File with one password per line. Clients must send one of them with\n"
-      "AUTH. Lines that start with # are comments",
+      "AUTH. Lines that start with # are comments. Removing a password\n"
+      "closes the connections that have logged in with it",
       "STEWARD_PASSWORD_FILE");
   const process::Option certificate =
       add("--tls-cert", access.tls.certificate,
@@ -196,7 +205,13 @@ void add_gateway(process::Verb app, int& exit_code) {
   });
   process::add_unlock_options(verb, connection.unlock);
   verb.add_option("--host", flags->host,
-                  "Address to listen on (default: gateway_host in the cluster file)");
+                  "Address to listen on (default: gateway_host in the cluster file, or\n"
+                  "else 127.0.0.1). Any address but the loopback needs --password-file,\n"
+                  "--tls-ca or --unprotected");
+  verb.add_flag("--unprotected", flags->unprotected,
+                "Listen on a network without a password file or client certificates.\n"
+                "Anybody who reaches the port can then read and change everything\n"
+                "that the access rules allow the user default");
   verb.add_option("--port", flags->port,
                   "Port to listen on (default: gateway_port in the cluster file)")
       .envname("STEWARD_GATEWAY_PORT");

@@ -14,6 +14,7 @@
 #include "cli/keys/keygen.h"
 #include "cli/out_file.h"
 #include "config/cluster_file.h"
+#include "config/gateway_host.h"
 #include "crypto/key_file_io.h"
 #include "process/chain_file.h"
 #include "process/exit_code.h"
@@ -46,9 +47,10 @@ Result<std::string> cluster_text(const InitFlags& flags) {
   if (!flags.file.empty()) {
     const auto file = config::load_cluster_file(flags.file);
     if (!file) return file.error();
+    const std::string text = config::to_toml_for_new_cluster(*file);
     const std::optional<bool> stated = file->local.compression;
-    if (!stated.has_value() && file->config.sites.size() == 1) return to_toml(file->config);
-    return fmt::format("compression = {}\n{}", stated.value_or(true), to_toml(file->config));
+    if (!stated.has_value() && file->config.sites.size() == 1) return text;
+    return fmt::format("compression = {}\n{}", stated.value_or(true), text);
   }
   NewCluster cluster = flags.cluster;
   while (flags.cluster.sites.empty()) {
@@ -72,14 +74,13 @@ std::string spare_name(const InitFlags& flags) {
   return name;
 }
 
-Result<std::optional<MetricsPlan>> metrics_of(const InitFlags& flags, const ClusterConfig& config) {
-  if (!flags.has_metrics) return std::optional<MetricsPlan>();
+Result<MetricsPlan> metrics_of(const InitFlags& flags, const ClusterConfig& config) {
   MetricsPlan plan;
   Status usable = apply_metrics_flags(flags.metrics, config, plan, flags.cluster.gateway_port);
   if (!usable) return usable.error();
   usable = plan.check(config);
   if (!usable) return bad_input(usable.error().message + ": give another --metrics-offset");
-  return std::optional(plan);
+  return plan;
 }
 
 // The parties with their folders of the ceremony, by the name of the archive.
@@ -240,19 +241,23 @@ int run(const InitFlags& flags) {
   if (Status usable = check_new_cluster(*config, "the new cluster file"); !usable) {
     return process::report(usable.error());
   }
-  const auto metrics = metrics_of(flags, *config);
-  if (!metrics) return process::report(metrics.error());
+  std::optional<MetricsPlan> metrics;
+  if (flags.has_metrics) {
+    const auto plan = metrics_of(flags, *config);
+    if (!plan) return process::report(plan.error());
+    metrics = *plan;
+  }
   ::umask(077);
   if (::mkdir(flags.out.c_str(), 0700) != 0)
     return process::report(process::cannot_write(flags.out, errno));
-  const auto machines = write_archives(flags, *config, *text, *metrics);
+  const auto machines = write_archives(flags, *config, *text, metrics);
   if (!machines) {
     std::filesystem::remove_all(flags.out, failed);
     return process::report(machines.error());
   }
   warn_of_shared_hosts(*config);
   tell_next_steps(flags, *config, *machines);
-  if (metrics->has_value()) tell_of_metrics(flags, *config, **metrics);
+  if (metrics) tell_of_metrics(flags, *config, *metrics);
   tell_of_compression(*text);
   return process::kExitOk;
 }

@@ -87,7 +87,7 @@ Result<std::string> cluster_file_of(const NewCluster& cluster) {
   const std::uint32_t site_faults = most_faults(cluster.sites.size(), false);
   std::string file = fmt::format(
       "# The same on every machine. steward-configuration(7) explains every key.\n"
-      "name = \"{}\"\nwide = \"paxos\"\nsite_faults = {}\nopen_gateways = false\n",
+      "name = \"{}\"\nwide = \"paxos\"\nsite_faults = {}\n",
       cluster.name, site_faults);
   // Only a cluster that works without one of its sites can readmit it.
   if (site_faults > 0) file += "recovery = \"epoch\"\n";

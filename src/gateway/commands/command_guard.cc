@@ -1,5 +1,6 @@
 #include "gateway/commands/command_guard.h"
 
+#include "gateway/commands/describe.h"
 #include "gateway/login/logins.h"
 #include "service/commands/command_table.h"
 #include "service/messages/topic_limits.h"
@@ -7,7 +8,8 @@
 namespace steward::gateway {
 namespace {
 
-// After its first moments, a gateway that cannot reach the cluster goes by its password file.
+// After its first moments, a gateway that cannot reach the cluster goes by its password file, and
+// answers INFO alone.
 constexpr Duration kTimeToConnect = 1s;
 // It waits longer before it refuses a password, because the rules may have that one.
 constexpr Duration kTimeBeforeRefusal = 5s;
@@ -28,9 +30,19 @@ bool allows_named_database(const kv::Permit& permit, const ParsedCommand& parsed
   return kv::allows_one_database("+" + name) && !permit.check({narrowed, parsed.command});
 }
 
+bool allows_dbsize(const kv::Permit& permit) {
+  kv::Command command;
+  command.add_args("dbsize");
+  return !permit.check(kv::check(command));
+}
+
 }  // namespace
 
 bool CommandGuard::must_wait(const ParsedCommand& parsed) {
+  if (parsed.row.is(Inquiry::kInfo)) {
+    return shared_.host.now() < shared_.started + kTimeToConnect && !shared_.reaches_cluster() &&
+           has_sections_of_cluster(parsed.command);
+  }
   const auto given = credentials_in(parsed);
   if (!given) return is_for_admins(*parsed.row.spec) && awaits_rules();
   if (!shared_.permissions.is_known && given->user == kv::kDefaultUser &&
@@ -65,10 +77,12 @@ std::optional<std::string> CommandGuard::check_queued() {
   return std::nullopt;
 }
 
-bool CommandGuard::may_count_keys() const {
-  kv::Command command;
-  command.add_args("dbsize");
-  return !shared_.permissions.permit(session_.login).check(kv::check(command));
+bool CommandGuard::user_may_count_keys() const {
+  return allows_dbsize(shared_.permissions.permit(session_.login));
+}
+
+bool CommandGuard::gateway_may_count_keys() const {
+  return allows_dbsize(shared_.permissions.table.permit_of_key(""));
 }
 
 std::optional<std::string> CommandGuard::check_rules(const ParsedCommand& parsed) {

@@ -18,15 +18,16 @@ class CommandGuard {
  public:
   CommandGuard(Shared& shared, Session& session) : shared_(shared), session_(session) {}
 
-  // Whether a local command has to wait for the rules or for the check of a password. Ask again
-  // when the session is woken, and every second.
+  // Whether a local command has to wait for the rules, the servers or the check of a password. Ask
+  // again when the session is woken, and every second.
   bool must_wait(const ParsedCommand& parsed);
 
   // These return the error, and log it if a rule is its cause.
   std::optional<std::string> check(const ParsedCommand& parsed);
   std::optional<std::string> check_queued();
 
-  bool may_count_keys() const;
+  bool user_may_count_keys() const;
+  bool gateway_may_count_keys() const;
 
  private:
   bool awaits_rules();

@@ -16,9 +16,11 @@ struct Parameter {
 };
 constexpr std::string_view kReadParameter = "steward-read";
 constexpr std::string_view kClientsParameter = "maxclients";
+constexpr std::string_view kDatabasesParameter = "databases";
+// Some libraries refuse a database beyond this number, and some tools list them all.
+constexpr std::string_view kAnyDatabases = "1024";
 // What tools ask for before they start; true of this service, and not to be changed.
 constexpr Parameter kFixedParameters[] = {{"appendonly", "no"},
-                                          {"databases", "1"},
                                           {"maxmemory-policy", "noeviction"},
                                           {"proto-max-bulk-len", "524288"},
                                           {"save", ""}};
@@ -29,7 +31,7 @@ void config_error(kv::Value& reply, const std::string& parameter, std::string_vi
 }
 
 std::optional<std::string_view> why_not_settable(std::string_view name, std::string_view value) {
-  if (name == kClientsParameter ||
+  if (name == kClientsParameter || name == kDatabasesParameter ||
       std::ranges::count(kFixedParameters, name, &Parameter::name) > 0) {
     return "can't set immutable config";
   }
@@ -56,6 +58,7 @@ void run_config_get(Shared& shared, Session& /*session*/, const kv::Command& com
     }
   };
   for (const auto& [name, value] : kFixedParameters) add_if_wanted(name, value);
+  add_if_wanted(kDatabasesParameter, shared.any_database ? kAnyDatabases : "1");
   add_if_wanted(kMemoryParameter, "");
   add_if_wanted(kEventsParameter, "");
   add_if_wanted(kClientsParameter, std::to_string(shared.max_connections));

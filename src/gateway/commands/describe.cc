@@ -303,4 +303,9 @@ InfoText describe_gateway(const Shared& shared, const Session& session,
   return {info.take(), info.wants("keyspace"), info.wants("memory")};
 }
 
+bool has_sections_of_cluster(const kv::Command& info) {
+  const InfoBuilder sections(info);
+  return sections.wants("keyspace") || sections.wants("memory");
+}
+
 }  // namespace steward::gateway

@@ -33,5 +33,6 @@ struct InfoText {
   bool wants_memory = false;
 };
 InfoText describe_gateway(const Shared& shared, const Session& session, const kv::Command& command);
+bool has_sections_of_cluster(const kv::Command& info);
 
 }  // namespace steward::gateway

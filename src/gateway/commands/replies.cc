@@ -10,6 +10,8 @@
 
 namespace steward::gateway {
 
+Error stops() { return {ErrorCode::kUnavailable, "the gateway is stopping: nothing was done"}; }
+
 // Clients repeat by themselves what was answered CLUSTERDOWN, as they may with reads; an error that
 // they do not know they hand to whoever asked.
 std::string error_text(const Error& error, bool wrote) {
@@ -55,6 +57,7 @@ kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memo
 kv::Value completed_info(InfoText info, const kv::Value& keys,
                          const std::optional<kv::Memory>& memory) {
   std::string& text = info.text;
+  if (keys.has_error() && text.empty()) return keys;
   if (keys.has_integer() && info.wants_memory && memory) {
     text += text.empty() ? "# Memory\r\n" : "\r\n# Memory\r\n";
     text += fmt::format("used_memory:{}\r\nmaxmemory:{}\r\nmaxmemory_policy:noeviction\r\n",

@@ -11,6 +11,9 @@
 
 namespace steward::gateway {
 
+// The error for a command that is refused because the gateway stops.
+Error stops();
+
 // The error for a request without an answer. `wrote` says whether it had a write.
 std::string error_text(const Error& error, bool wrote);
 

@@ -54,5 +54,11 @@ TEST_F(Selection, AnOptionTreatsEveryDatabaseAsTheFirst) {
   EXPECT_EQ(say("SELECT -1\nEXISTS kept"), "-ERR DB index is out of range\r\n:1\r\n");
 }
 
+TEST_F(Selection, LibrariesAreToldOfMoreDatabasesOnlyWithThatOption) {
+  EXPECT_EQ(say("CONFIG GET databases"), "*2\r\n$9\r\ndatabases\r\n$1\r\n1\r\n");
+  shared_.any_database = true;
+  EXPECT_EQ(say("CONFIG GET databases"), "*2\r\n$9\r\ndatabases\r\n$4\r\n1024\r\n");
+}
+
 }  // namespace
 }  // namespace steward::gateway

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "gateway/commands/replies.h"
 #include "gateway/subscriptions/fan_out.h"
 #include "service/commands/command_table.h"
 #include "service/request/blocking.h"
@@ -25,6 +26,12 @@ std::uint64_t demand_of(const kv::CommandSpec& spec, const kv::Command& command)
 }
 
 }  // namespace
+
+bool is_pop(const kv::CommandSpec& spec) {
+  const kv::KeyUse needs = spec.keys.of_first.needs;
+  return spec.blocks() || (spec.is_on_collections() && needs.read && needs.write &&
+                           !spec.names_members() && !spec.moves());
+}
 
 kv::Command BlockingPop::begin_step(const kv::CommandSpec& spec, kv::Command command,
                                     bool is_alone) {
@@ -128,12 +135,14 @@ bool BlockingPop::has_waited() const {
 }
 
 std::optional<kv::Value> BlockingPop::give_up() {
-  if (state_ == State::kFound) return std::nullopt;
+  if (state_ == State::kFound && !shared_.refuses_pops) return std::nullopt;
   kv::Value reply;
-  if (!session_.is_blocked || is_overdue()) {
+  if (shared_.refuses_pops) {
+    reply.set_error(error_text(stops(), false));
+  } else if (!session_.is_blocked || is_overdue()) {
     reply.mutable_null_array();  // BLMOVE too, although it has a plain null in a transaction.
   } else {
-    const std::string& error = refusal_.empty() ? shared_.fan_out->waiters().error(id_) : refusal_;
+    const std::string& error = shared_.fan_out->waiters().error(id_);
     if (error.empty()) return std::nullopt;
     reply.set_error(error);
   }

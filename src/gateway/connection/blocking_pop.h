@@ -7,8 +7,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
-#include <utility>
 #include <vector>
 
 #include "gateway/connection/popped_elements.h"
@@ -16,6 +14,9 @@
 #include "service/request/command_spec.h"
 
 namespace steward::gateway {
+
+// Whether the command waits for elements, or removes some and leaves them only in its reply.
+bool is_pop(const kv::CommandSpec& spec);
 
 class BlockingPop {
  public:
@@ -55,8 +56,6 @@ class BlockingPop {
   std::optional<kv::Command> next_attempt();
   // The connection needs a turn at this time.
   std::optional<Instant> deadline() const { return deadline_; }
-  // From now on, pops give up with this error.
-  void refuse_to_wait(std::string error) { refusal_ = std::move(error); }
   // The client does not read its replies, which must not delay the other waiters.
   void stand_aside();
 
@@ -81,7 +80,6 @@ class BlockingPop {
   kv::Command command_;
   bool is_busy_ = false;  // The last pop did not have to wait, so the next one skips the read.
   std::size_t held_bytes_ = 0;
-  std::string refusal_;
 };
 
 }  // namespace steward::gateway

@@ -114,6 +114,24 @@ std::vector<Buffers::Id> Buffers::overdue(Duration now) {
   return ids;
 }
 
+std::vector<Buffers::Id> Buffers::deadlocked(Duration now) const {
+  std::vector<Id> ids;
+  std::pair<std::size_t, Id> longest;
+  bool needs_room = false;
+  for (const auto& [id, holder] : holders_) {
+    const Holding& held = holder.holding;
+    if (now - held.stalled.value_or(now) < kLongestDeadlock) continue;
+    if (held.stranger) {
+      if (held.is_cramped) ids.push_back(id);
+    } else {
+      needs_room = needs_room || held.is_cramped;
+      longest = std::max(longest, {held.read_ahead, id});
+    }
+  }
+  if (needs_room) ids.push_back(longest.second);
+  return ids;
+}
+
 // Until many may read again: or small ones could block, a few after the other, for as long as large
 // ones wait behind them.
 void Buffers::add_largest_waiting(std::vector<Id>& going) const {

@@ -21,15 +21,18 @@ class Buffers {
 
   static constexpr std::size_t kOwnBytes = 16 << 10;
   static constexpr std::size_t kSharedBytes = 256 << 20;
+  static constexpr Duration kLongestDeadlock = 10s;
 
   struct Holding {
     std::size_t input = 0;    // commands, until they are answered
-    std::size_t replies = 0;  // until they are written
+    std::size_t replies = 0;  // until they are written, with the input that waits behind them
     bool half_sent = false;   // the rest of a command is waited for
     // If it is the client's move: since when it has sent or read next to nothing.
     std::optional<Duration> stalled = std::nullopt;
-    bool stranger = false;  // it has yet to say its password
-    bool busy = false;      // it sends faster than its turns come
+    bool stranger = false;       // it has yet to say its password
+    bool busy = false;           // it sends faster than its turns come
+    std::size_t read_ahead = 0;  // that part of `replies`
+    bool is_cramped = false;     // It reads no replies, and its input finds no more room.
   };
 
   void note(Id id, const Holding& holding);
@@ -47,7 +50,13 @@ class Buffers {
   // Who has to go for keeping shared room without using it: soon if others wait for it.
   std::vector<Id> overdue(Duration now);
 
+  // Who has to go because a pipeline can be neither read nor answered. Of the authenticated clients
+  // it names only the stalled one with the longest pipeline, whose room may be enough for the rest.
+  std::vector<Id> deadlocked(Duration now) const;
+
   std::size_t shared_bytes() const { return total_; }
+  // A connection reads no further ahead than this, so it leaves as much to the others as it takes.
+  std::size_t free_bytes() const { return total_ < kSharedBytes ? kSharedBytes - total_ : 0; }
 
  private:
   struct Holder {

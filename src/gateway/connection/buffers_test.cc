@@ -57,6 +57,26 @@ TEST(Buffers, UnreadRepliesCostWhoHasNotReadForLongest) {
   EXPECT_FALSE(buffers.one_too_many());
 }
 
+TEST(Buffers, ADeadlockCostsTheLongestStalledPipelineAndEachCrampedStranger) {
+  Buffers buffers;
+  const auto note = [&buffers](Buffers::Id id, std::size_t bytes, Duration stalled,
+                               bool is_cramped) {
+    buffers.note(id, {.replies = bytes,
+                      .stalled = stalled,
+                      .stranger = id == 9,
+                      .read_ahead = bytes,
+                      .is_cramped = is_cramped});
+  };
+  note(1, 100 << 20, 5s, false);
+  note(2, 60 << 20, 0s, false);
+  EXPECT_EQ(buffers.deadlocked(100s), Ids{}) << "nobody lacks room";
+  note(3, 50 << 20, 0s, true);
+  note(9, 20 << 10, 0s, true);
+  EXPECT_EQ(buffers.deadlocked(9s), Ids{});
+  EXPECT_EQ(buffers.deadlocked(10s), (Ids{9, 2}));
+  EXPECT_EQ(buffers.deadlocked(15s), (Ids{9, 1}));
+}
+
 TEST(BuffersInTheWay, WhoKeepsSendingAndNeverFinishesGoes) {
   Buffers buffers;
   const auto send = [&buffers](Duration now) {

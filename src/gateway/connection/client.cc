@@ -4,7 +4,9 @@
 #include <chrono>
 
 #include "common/check.h"
+#include "common/probe.h"
 #include "gateway/commands/replies.h"
+#include "gateway/login/logins.h"
 #include "gateway/subscriptions/fan_out.h"
 
 namespace steward::gateway {
@@ -23,8 +25,6 @@ constexpr std::chrono::seconds kSilentAfterUse(60);
 // A subscriber that was dropped has so long to read its last messages.
 constexpr std::chrono::seconds kLongestFarewell(60);
 constexpr Duration kAdmissionInterval = 250ms;
-
-Error stops() { return {ErrorCode::kUnavailable, "the gateway is stopping: nothing was done"}; }
 
 }  // namespace
 
@@ -49,6 +49,7 @@ void Client::close() {
   stream_->close();
   connection_.reset();
   Bytes().swap(outgoing_);
+  read_ahead_.clear();
 }
 
 void Client::end() {
@@ -66,6 +67,35 @@ void Client::end() {
 void Client::evict(const std::string& reason) {
   common_.shared.evicted.add("closed the connection of " + address_ + ": " + reason);
   end();
+}
+
+// Nothing that waits for it is written any more, and the elements of its pop are returned.
+void Client::revoke(const std::string& reason) {
+  common_.shared.revoked.add("closed the connection of " + address_ + ": " + reason);
+  end();
+}
+
+void Client::check_password() {
+  if (lacks_file_password(common_.shared, connection_->session())) {
+    revoke("its password is not in the password file any more");
+  }
+}
+
+// Thousands of checks in one event would hold up all clients.
+void Client::check_certificate() {
+  if (std::exchange(doubts_certificate_, true) || phase_ != Phase::kServing) return;
+  common_.handshakes->add([self = shared_from_this()] {
+    if (!self->connection_) return;
+    self->end_if_certificate_is_revoked();
+    self->common_.settle();
+  });
+}
+
+void Client::end_if_certificate_is_revoked() {
+  if (!std::exchange(doubts_certificate_, false)) return;
+  if (const Status valid = stream_->tls()->check_certificate(); !valid) {
+    revoke("its certificate is not accepted any more: " + valid.error().message);
+  }
 }
 
 bool Client::dispensable(Duration now) const {
@@ -124,8 +154,9 @@ void Client::go_on_with_handshake() {
     deadline_.reset();
     under_way.erase(number_);
     note_standing();
+    end_if_certificate_is_revoked();  // A handshake uses the authorities with which it began.
   }
-  wait_readable();
+  if (connection_) wait_readable();
 }
 
 void Client::refuse_handshake(const std::string& reason) {
@@ -134,8 +165,13 @@ void Client::refuse_handshake(const std::string& reason) {
 }
 
 void Client::wait_readable() {
+  if (!read_ahead_.empty()) return resume();
   wait_ = Wait::kInput;
   waits_since_ = common_.now();
+  watch_input();
+}
+
+void Client::watch_input() {
   if (std::exchange(watches_input_, true)) return;
   stream_->wait_input([self = shared_from_this()](bool has_failed) {
     self->watches_input_ = false;
@@ -148,6 +184,10 @@ void Client::wait_readable() {
         return self->shake_hands();
       case Phase::kServing:
         self->reading_ = true;
+        if (self->wait_ == Wait::kOutput) {
+          self->read_ahead();
+          return self->common_.settle();
+        }
         // The input may be a SUBSCRIBE, which later writes would overtake in the queue for turns.
         if (self->wait_ != Wait::kInput && self->wait_ != Wait::kWake &&
             self->wait_ != Wait::kTurn) {
@@ -170,6 +210,27 @@ void Client::wait_writable() {
     self->take_turn(kShortTurn);
     self->common_.settle();
   });
+  read_ahead();
+}
+
+// Many libraries send a whole pipeline before they read a reply, so neither side could go on if the
+// input stayed in the socket. It is only stored, and is parsed when the replies have been written.
+void Client::read_ahead() {
+  is_cramped_ = false;
+  if (finished_ || common_.stopping || connection_->subscriber().has_ended()) return;
+  const std::size_t most = connection_->authenticated() ? common_.buffers.free_bytes() : 0;
+  is_cramped_ = read_ahead_.size() >= std::max(most, Buffers::kOwnBytes);
+  if (is_cramped_) return note_holding();
+  const auto [outcome, size] = stream_->read_some(common_.scratch);
+  if (outcome == Io::kEnded) return;  // read() meets the end again, after all that came before.
+  if (outcome == Io::kDone) {
+    probe<"gateway reads ahead of unread replies">();
+    read_ahead_.insert(read_ahead_.end(), common_.scratch.data(), common_.scratch.data() + size);
+    stall_ += common_.now() - std::exchange(waits_since_, common_.now());
+    note_moved(size);
+    note_holding();
+  }
+  watch_input();
 }
 
 // It counts as waiting for input, so that it cannot keep shared buffers from others for ever.
@@ -254,6 +315,7 @@ void Client::tick(Duration now) {
   }
   if (wait_ == Wait::kWake) return resume();
   if (connection_->session().is_blocked && !watches_input_) wake();
+  if (wait_ == Wait::kOutput && is_cramped_) read_ahead();
   if (!connection_->subscriber().has_ended()) return;
   // In a site that is cut off, a request would keep the connection open until its deadline.
   if (wait_ == Wait::kAnswer && !common_.stopping) return end();
@@ -268,6 +330,7 @@ void Client::take_turn(Budget budget) {
   ++turns_taken_;
   // A subscriber whose messages never pause would not come to wait for input.
   reading_ |= !watches_input_ && !connection_->subscriber().outbox().empty();
+  reading_ |= !read_ahead_.empty();
   if (write(budget) && read(budget)) work(budget);
   if (!connection_) return;
   note_standing();
@@ -295,7 +358,7 @@ bool Client::read(Budget& budget) {
       common_.buffers.wait(number_);
       return false;
     }
-    const auto [outcome, size] = stream_->read_some({common_.scratch.data(), room});
+    const auto [outcome, size] = next_input({common_.scratch.data(), room});
     if (outcome != Io::kDone) {
       finished_ = outcome == Io::kEnded;  // what came before is still answered
       break;
@@ -311,6 +374,16 @@ bool Client::read(Budget& budget) {
   reading_ = false;
   gathered_ = 0;
   return true;
+}
+
+Stream::Transfer Client::next_input(std::span<char> buffer) {
+  if (read_ahead_.empty()) return stream_->read_some(buffer);
+  const std::size_t size = std::min(buffer.size(), read_ahead_.size());
+  const auto end = read_ahead_.begin() + static_cast<std::ptrdiff_t>(size);
+  std::copy(read_ahead_.begin(), end, buffer.data());
+  read_ahead_.erase(read_ahead_.begin(), end);
+  if (read_ahead_.empty()) read_ahead_ = std::deque<char>();  // This frees its index.
+  return {Io::kDone, size};
 }
 
 // Nothing is asked of the cluster before all earlier replies are written: who does not read them
@@ -453,19 +526,27 @@ bool Client::has_read_on() {
 void Client::note_holding() {
   Buffers::Holding holding{
       connection_->held_input(),
-      connection_->held_replies() + outgoing_.size() + (popped_ ? popped_->held_bytes() : 0),
+      connection_->held_replies() + outgoing_.size() + (popped_ ? popped_->held_bytes() : 0) +
+          read_ahead_.size(),
       wait_ == Wait::kInput && connection_->within_command() && !connection_->session().is_blocked};
   if (holding.input + holding.replies <= Buffers::kOwnBytes) stall_ = {};
   if (wait_ == Wait::kInput || wait_ == Wait::kOutput) holding.stalled = waits_since_ - stall_;
   holding.busy = wait_ == Wait::kTurn;
   holding.stranger = !connection_->authenticated();
+  holding.read_ahead = read_ahead_.size();
+  holding.is_cramped = is_cramped_ && wait_ == Wait::kOutput;
   common_.buffers.note(number_, holding);
+}
+
+void Client::refuse_pop() {
+  if (connection_->pop().is_asleep()) wake();
+  if (!request_ || !request_->pop) return;
+  common_.scheduler.forget(number_);
+  answered(stops());
 }
 
 void Client::stop() {
   if (connection_->subscriber().is_active()) connection_->subscriber().end();
-  connection_->pop().refuse_to_wait(error_text(stops(), false));
-  if (connection_->pop().is_asleep()) wake();
   if (!request_) return;
   // The worker may have the only copy of its job, and all subscriptions end now anyway.
   if (request_->may_record_job) {

@@ -2,6 +2,7 @@
 // runs on the one thread of the host.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
 
@@ -29,12 +30,18 @@ class Client : public std::enable_shared_from_this<Client> {
   // Gives it a turn, unless it will have one anyway.
   void wake();
   void on_new_rules() { connection_->on_new_rules(); }
+  // The first ends the client at once if its password has been removed. The second does so in a
+  // later event if its certificate is no longer valid.
+  void check_password();
+  void check_certificate();
   // Call it every second. It may end the client.
   void tick(Duration now);
   // The request that has waited for the scheduler, and the end of it.
   Connection::Request take_request();
   void answered(const Result<Bytes>& result, std::optional<PoppedElements> popped = {});
 
+  // Call it when the gateway begins to stop.
+  void refuse_pop();
   // When the gateway stops: refuses what has not left; whether all is answered; gives up the rest.
   void stop();
   bool all_answered();
@@ -61,8 +68,11 @@ class Client : public std::enable_shared_from_this<Client> {
   void shake_hands();
   void go_on_with_handshake();
   void refuse_handshake(const std::string& reason);
+  void end_if_certificate_is_revoked();
+  void revoke(const std::string& reason);
   void note_standing();
   void wait_readable();
+  void watch_input();
   void wait_writable();
   void wait_blocked();
   void wait_held();
@@ -71,6 +81,8 @@ class Client : public std::enable_shared_from_this<Client> {
   void after(Duration pause, void (Client::*step)());
   void take_turn(Budget budget);
   bool read(Budget& budget);
+  Stream::Transfer next_input(std::span<char> buffer);
+  void read_ahead();
   void work(Budget& budget);
   void begin_request(Connection::Request request);
   void schedule_request();
@@ -88,7 +100,8 @@ class Client : public std::enable_shared_from_this<Client> {
   const std::unique_ptr<Stream> stream_;
   std::unique_ptr<Connection> connection_;  // null once closed
   Phase phase_ = Phase::kServing;
-  Host::Timer deadline_;  // of the handshake, a pause or a pop
+  bool doubts_certificate_ = false;  // The authorities have changed since its last check.
+  Host::Timer deadline_;             // of the handshake, a pause or a pop
   Bytes outgoing_;
   std::size_t sent_ = 0;         // of outgoing_
   std::size_t undelivered_ = 0;  // in the socket, at waits_since_
@@ -106,6 +119,9 @@ class Client : public std::enable_shared_from_this<Client> {
   bool reading_ = false;      // until the socket is empty, so that a pipeline travels as one
   std::size_t gathered_ = 0;  // bytes meanwhile
   bool finished_ = false;     // the client sends no more
+
+  std::deque<char> read_ahead_;  // It comes before the input in the socket.
+  bool is_cramped_ = false;      // There is no room to read further ahead.
 
   // Some of its unanswered commands came soon after a pop, so its transactions may record a job.
   // It is cleared with the backlog. Only a subscriber or a blocked client reads on before that.

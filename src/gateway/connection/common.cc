@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "common/probe.h"
 #include "gateway/connection/client.h"
 #include "gateway/login/password_checker.h"
 #include "gateway/subscriptions/fan_out.h"
@@ -52,6 +53,7 @@ Common::~Common() {
 void Common::start() {
   rules_watch_ = std::make_shared<RulesWatch>(host, backend, seen, shared.permissions, [this] {
     for (const auto& [number, client] : clients) client->on_new_rules();
+    check_passwords();  // The rule of the user "default" decides whether the file applies.
   });
   rules_watch_->start();
   tick();
@@ -70,7 +72,23 @@ void Common::tick() {
     client.evict(
         "it kept memory without going on: send commands whole, and read replies as they come");
   }
+  for (const std::uint64_t number : buffers.deadlocked(now())) {
+    Client& client = *clients.at(number);
+    if (client.has_read_on()) continue;
+    client.evict(
+        "its pipeline does not fit into the gateway's memory, and it reads no replies: send "
+        "shorter pipelines, or read replies while sending");
+  }
   settle();
+}
+
+void Common::check_passwords() {
+  for (auto next = clients.begin(); next != clients.end();) (next++)->second->check_password();
+  settle();
+}
+
+void Common::check_certificates() {
+  for (const auto& [number, client] : clients) client->check_certificate();
 }
 
 bool Common::make_room() {
@@ -158,10 +176,15 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
   if (answer.ok()) {
     seen = std::max(seen, answer->sequence);
     scheduler.answered(number, answer->result.size(), now());
-    if (const auto found = clients.find(number); found != clients.end()) {
+    const auto found = clients.find(number);
+    // The worker might have no time left to record this job.
+    const bool is_too_late = popped && shared.refuses_pops;
+    if (found != clients.end() && !is_too_late) {
       found->second->answered(std::move(answer->result), std::move(popped));
     } else if (popped) {
       pops->returns().add(*std::move(popped));
+      tell(number, Error{ErrorCode::kUnavailable,
+                         "the gateway is stopping: it returns what this pop has taken"});
     }
   } else {
     for (const std::uint64_t waiter : scheduler.failed(number, now())) {
@@ -174,10 +197,29 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
 }
 
 void Common::stop(Duration patience, Host::Task done) {
+  shared.refuses_pops = true;
+  for (const auto& [number, client] : std::map(clients)) client->refuse_pop();
+  settle();
+  // The last quarter is left for the requests that are then under way.
+  serve_workers(now() + patience * 3 / 4, now() + patience, std::move(done));
+}
+
+// A worker may record its job on any connection, even a new one, so every client is served.
+void Common::serve_workers(Duration until, Duration deadline, Host::Task done) {
+  const bool follows_a_pop =
+      shared.last_pop && host.now() - *shared.last_pop < OutstandingPops::kTimeToRecord;
+  if (follows_a_pop && now() < until) {
+    probe<"stopping gateway serves its workers">();
+    stop_ = host.after(kStopInterval, [this, until, deadline, done = std::move(done)] {
+      serve_workers(until, deadline, done);
+    });
+    return;
+  }
   stopping = true;
+  on_last_admission();
   for (const auto& [number, client] : std::map(clients)) client->stop();
   settle();
-  finish(now() + patience, std::move(done));
+  finish(deadline, std::move(done));
 }
 
 // Looks again and again: no event tells that a client has received what was written.

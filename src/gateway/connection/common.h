@@ -34,7 +34,11 @@ class Common : public std::enable_shared_from_this<Common> {
   // Returns whether a further client may be admitted, for which another may have had to go.
   bool make_room();
   void admit(std::unique_ptr<Stream> stream, std::string address);
-  // This is as Gateway::stop.
+  // These close the connections that the new passwords, or the new authorities and revocation
+  // lists, would not admit.
+  void check_passwords();
+  void check_certificates();
+  // This is as Gateway::stop. It calls on_last_admission when admit() must not be called any more.
   void stop(Duration patience, Host::Task done);
 
   Duration now() const { return std::chrono::duration_cast<Duration>(host.now() - shared.started); }
@@ -61,7 +65,8 @@ class Common : public std::enable_shared_from_this<Common> {
   Buffers buffers;
   Scheduler scheduler;
   std::shared_ptr<OutstandingPops> pops = std::make_shared<OutstandingPops>(backend, seen);
-  bool stopping = false;
+  Host::Task on_last_admission = [] {};
+  bool stopping = false;      // The workers have had their time, and no further command is read.
   bool has_given_up = false;  // The time for a stop is over, so not even a job's record is sent.
   std::array<char, 16 << 10> scratch{};  // where every read lands first
 
@@ -71,6 +76,7 @@ class Common : public std::enable_shared_from_this<Common> {
                 std::optional<PoppedElements> popped);
   void tick();
   bool end_silent();
+  void serve_workers(Duration until, Duration deadline, Host::Task done);
   void finish(Duration deadline, Host::Task done);
 
   std::shared_ptr<Packer> packer_ = std::make_shared<Packer>(host, backend, seen);

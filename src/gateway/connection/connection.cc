@@ -225,6 +225,7 @@ void Connection::take(ParsedCommand parsed) {
   if (!problem && !session_.authenticated && !needs_no_login(*row.spec)) {
     problem = "NOAUTH Authentication required.";
   }
+  if (!problem && shared_.refuses_pops && is_pop(*row.spec)) problem = error_text(stops(), false);
   is_held_ = problem && subscriber_.owes_replies();
   if (problem ? is_held_ : must_wait(parsed)) return backlog_.put_back(std::move(parsed));
   ++shared_.commands_processed;
@@ -242,7 +243,9 @@ void Connection::take(ParsedCommand parsed) {
 
 // Commands on subscriptions are answered outside the rounds, so the two kinds wait for each other.
 bool Connection::must_wait(const ParsedCommand& parsed) {
-  round_closed_ = needs_answer_first(parsed.row, request_, author_.has_write());
+  round_closed_ = needs_answer_first(parsed.row, request_, author_.has_write()) ||
+                  (parsed.row.is(Inquiry::kInfo) && !request_.commands().empty() &&
+                   !guard_.user_may_count_keys());
   if (round_closed_) return true;
   const auto* verb = parsed.row.as<SubscriptionVerb>();
   if (verb == nullptr || session_.transaction.is_open()) {
@@ -411,8 +414,15 @@ void Connection::run_inquiry(Inquiry inquiry, const kv::Command& command) {
 
 void Connection::run_info(const kv::Command& command) {
   InfoText info = describe_gateway(shared_, session_, command);
-  info.wants_keyspace = info.wants_keyspace && guard_.may_count_keys();
-  if (!info.wants_keyspace && !info.wants_memory) {
+  // The right to INFO includes the number of keys. If the user lacks DBSIZE, the gateway asks under
+  // its own login, in a request that has no other command.
+  const bool may_count = guard_.user_may_count_keys();
+  const bool counts_for_user = info.wants_keyspace && !may_count && request_.commands().empty() &&
+                               !request_.atomic() && guard_.gateway_may_count_keys();
+  info.wants_keyspace = counts_for_user || (info.wants_keyspace && may_count);
+  // The gateway's own sections are needed most when it cannot reach the cluster.
+  const bool answers_alone = !info.text.empty() && !shared_.reaches_cluster();
+  if (answers_alone || (!info.wants_keyspace && !info.wants_memory)) {
     kv::Value value;
     value.mutable_verbatim()->set_text(std::move(info.text));
     return reply(value);
@@ -421,6 +431,9 @@ void Connection::run_info(const kv::Command& command) {
               .text = std::move(info.text),
               .memory = info.wants_memory,
               .keyspace = info.wants_keyspace});
+  if (!counts_for_user) return;
+  exchange_.act_as_process();
+  round_closed_ = true;
 }
 
 void Connection::ask_memory(Slot slot) {
@@ -481,11 +494,20 @@ void Connection::fill(const kv::Response& response) {
   if (values.empty() && (request_.atomic() || response.discarded())) return;
   if (response.discarded()) return fill_all(error_of_discarded(values[0].error()));
   pop_.note_counts(request_, response);
+  note_pops(response);
   const int last = request_.commands_size() - 1;
   if (last < values.size() && pop_.falls_asleep(values[last])) slots_.withhold_last();
   slots_.note_settings(response);
   slots_.fill(values);
   slots_.empty() ? finish_round() : exchange_.drop_answered();
+}
+
+void Connection::note_pops(const kv::Response& response) {
+  for (int i = 0; i < response.values_size(); ++i) {
+    const kv::Value& value = response.values(i);
+    if (value.has_null() || value.has_null_array() || value.has_error()) continue;
+    if (is_pop(exchange_.spec_of(i))) shared_.last_pop = shared_.host.now();
+  }
 }
 
 // Ends the round with the same error for all that asked the service; a transaction has one answer.

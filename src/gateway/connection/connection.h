@@ -125,6 +125,7 @@ class Connection {
 
   void fill_all(std::string_view error);
   void fill(const kv::Response& response);
+  void note_pops(const kv::Response& response);
   void finish_round();
 
   Shared& shared_;

@@ -6,9 +6,12 @@
 
 #include <filesystem>
 #include <fstream>
+#include <set>
 
+#include "gateway/login/logins.h"
 #include "gateway/socket/access.h"
 #include "gateway/testing/idle_host.h"
+#include "service/commands/command_table.h"
 #include "service/store/kv_store.h"
 #include "service/testing/new_store.h"
 #include "service/testing/requests.h"
@@ -86,6 +89,31 @@ TEST_F(ConnectionTest, InfoShowsWhetherThisConnectionHasChosenLinearizableReads)
   EXPECT_TRUE(shows("", "steward_read:local"));
   shared_.linearizable_reads = true;
   EXPECT_TRUE(shows("CLIENT LINEARIZABLE OFF\n", "steward_client_linearizable:off"));
+}
+
+TEST_F(ConnectionTest, InfoNeedsNoServersUnlessItAsksOnlyForTheirSections) {
+  shared_.reaches_cluster = [] { return false; };
+  EXPECT_FALSE(send("INFO server\nINFO\n").has_value());
+  EXPECT_EQ(output().find("# Steward"), Bytes::npos) << "a new gateway may be about to connect";
+  shared_.started -= 1s;
+  EXPECT_FALSE(send("").has_value());
+  const Bytes info = output();
+  EXPECT_NE(info.find("# Steward"), Bytes::npos);
+  EXPECT_EQ(info.find("# Keyspace"), Bytes::npos);
+  ASSERT_TRUE(send("INFO keyspace\n").has_value());
+  connection_.complete(Error{ErrorCode::kUnavailable, "no server"});
+  EXPECT_EQ(output(), "-CLUSTERDOWN no server\r\n");
+}
+
+TEST(IsPop, HoldsForWhatWaitsOrTakesElementsAway) {
+  std::set<std::string_view> pops;
+  for (const kv::CommandSpec& spec : kv::commands()) {
+    if (is_pop(spec)) pops.insert(spec.name);
+  }
+  const std::set<std::string_view> expected{
+      "blmove", "blmpop", "blpop", "brpop", "brpoplpush", "bzmpop",  "bzpopmax", "bzpopmin",
+      "lmpop",  "lpop",   "rpop",  "spop",  "zmpop",      "zpopmax", "zpopmin"};
+  EXPECT_EQ(pops, expected);
 }
 
 TEST_F(ConnectionTest, NothingOvertakesTheRequestUnderWay) {
@@ -386,6 +414,19 @@ class LockedTest : public testing::Test {
 
 constexpr const char* kNoAuth = "-NOAUTH Authentication required.\r\n";
 constexpr const char* kWrong = "-WRONGPASS invalid username-password pair or user is disabled.\r\n";
+
+TEST_F(LockedTest, ALoginLastsAsLongAsTheFileHasItsPassword) {
+  const auto lacks_password = [this] {
+    return lacks_file_password(shared_, connection_->session());
+  };
+  EXPECT_FALSE(lacks_password()) << "it is not logged in";
+  say("AUTH old\nAUTH wrong\n");
+  EXPECT_FALSE(lacks_password());
+  shared_.passwords = [passwords = Passwords::parse("new", "").value()] { return &passwords; };
+  EXPECT_TRUE(lacks_password());
+  say("AUTH new\n");
+  EXPECT_FALSE(lacks_password());
+}
 
 TEST_F(LockedTest, TheFileCountsOnlyForADefaultUserThatIsOnAndHasNoPassword) {
   kv::RuleSet rules;

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "common/bytes.h"
+#include "common/result.h"
 
 namespace steward::gateway {
 
@@ -22,6 +23,9 @@ class Handshake {
   virtual Io greet(std::string& reason) = 0;
   // It costs about a millisecond when it does something. `reason` says why it has failed.
   virtual Io shake(std::string& reason) = 0;
+  // After the handshake, it checks the client's certificate against the present authorities and
+  // revocation lists, and fails with the reason. It costs as much as a handshake.
+  virtual Status check_certificate() = 0;
 };
 
 class Stream {

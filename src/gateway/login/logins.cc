@@ -38,6 +38,11 @@ std::string_view refuse_login(Shared& shared, const Session& session, const Cred
   return "WRONGPASS invalid username-password pair or user is disabled.";
 }
 
+bool needs_file_password(const Shared& shared, BytesView user) {
+  if (user != kv::kDefaultUser || shared.passwords() == nullptr) return false;
+  return shared.permissions.rule_of(user)->nopass();
+}
+
 }  // namespace
 
 bool is_open_to_all(const Shared& shared) {
@@ -46,12 +51,18 @@ bool is_open_to_all(const Shared& shared) {
 
 void log_out(const Shared& shared, Session& session) {
   session.login.Clear();
+  session.file_password.reset();
   session.authenticated = is_open_to_all(shared);
 }
 
 bool is_in_password_file(const Shared& shared, const Credentials& given) {
   return given.user == kv::kDefaultUser && shared.passwords() != nullptr &&
          shared.passwords()->accept(given.password);
+}
+
+bool lacks_file_password(const Shared& shared, const Session& session) {
+  return session.authenticated && needs_file_password(shared, user_name(session.login)) &&
+         !(session.file_password && shared.passwords()->has(*session.file_password));
 }
 
 bool awaits_password_check(Shared& shared, Session& session, const Credentials& given) {
@@ -85,7 +96,7 @@ std::optional<std::string_view> log_in(Shared& shared, Session& session, const C
   const Bytes credential = check ? check->credential : Bytes();
   const kv::AccessRule* rule = shared.permissions.rule_of(given.user);
   if (rule == nullptr || !kv::allows_login(*rule, credential) ||
-      (is_default && rule->nopass() && shared.passwords() != nullptr && !is_in_file)) {
+      (needs_file_password(shared, given.user) && !is_in_file)) {
     return refuse_login(shared, session, given);
   }
   // The subscriptions would keep the permissions of the previous user.
@@ -94,6 +105,7 @@ std::optional<std::string_view> log_in(Shared& shared, Session& session, const C
   }
   session.login.set_user(is_default ? Bytes() : Bytes(given.user));
   session.login.set_credential(credential);
+  session.file_password = is_in_file ? std::optional(crypto::sha256(given.password)) : std::nullopt;
   session.authenticated = true;
   return std::nullopt;
 }

@@ -29,13 +29,14 @@ bool looks_like_password(BytesView comment) {
 
 }  // namespace
 
-Result<Passwords> Passwords::read(const std::string& path) {
+Result<Passwords> Passwords::read(const std::string& path, IfEmpty if_empty) {
   const auto content = crypto::read_secret_file(path);
   if (!content) return content.error();
-  return parse(content->view(), path);
+  return parse(content->view(), path, if_empty);
 }
 
-Result<Passwords> Passwords::parse(BytesView text, const std::string& source_name) {
+Result<Passwords> Passwords::parse(BytesView text, const std::string& source_name,
+                                   IfEmpty if_empty) {
   const crypto::SecretBytes decoded = crypto::decode_secret(text);
   const bool is_wide = text.find('\0') != BytesView::npos;
   text = decoded.view();
@@ -58,9 +59,12 @@ Result<Passwords> Passwords::parse(BytesView text, const std::string& source_nam
     }
   }
   if (passwords.size() == 0) {
-    return bad_input(source_name +
-                     " holds no password: write one into it, and put a backslash before it if it "
-                     "starts with #");
+    const std::string problem =
+        source_name +
+        " holds no password: write one into it, and put a backslash before it if it "
+        "starts with #";
+    if (if_empty == IfEmpty::kFail) return bad_input(problem);
+    passwords.warnings_.push_back(problem);
   }
   return passwords;
 }
@@ -91,8 +95,7 @@ Status Passwords::add_line(BytesView line, const std::string& place) {
   return {};
 }
 
-bool Passwords::accept(BytesView password) const {
-  const crypto::Digest given = crypto::sha256(password);
+bool Passwords::has(const crypto::Digest& given) const {
   int found = 0;
   for (const crypto::Digest& digest : digests_) {
     found |= static_cast<int>(

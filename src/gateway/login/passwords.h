@@ -3,6 +3,7 @@
 // skipped. A backslash before such a line makes it a password. Only digests are kept.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -13,12 +14,17 @@ namespace steward::gateway {
 
 class Passwords {
  public:
-  // Refuses a file that others may read, as for other secrets, and one without a password.
-  static Result<Passwords> read(const std::string& path);
-  static Result<Passwords> parse(BytesView text, const std::string& source_name);
+  // What a file without a password causes.
+  enum class IfEmpty : std::uint8_t { kFail, kWarn };
+
+  // Refuses a file that others may read, as for other secrets.
+  static Result<Passwords> read(const std::string& path, IfEmpty if_empty = IfEmpty::kFail);
+  static Result<Passwords> parse(BytesView text, const std::string& source_name,
+                                 IfEmpty if_empty = IfEmpty::kFail);
 
   // Takes as long for a password that is nearly right as for any other.
-  bool accept(BytesView password) const;
+  bool accept(BytesView password) const { return has(crypto::sha256(password)); }
+  bool has(const crypto::Digest& given) const;
   std::size_t size() const { return size_; }
 
   // About lines that are probably not what was meant. They quote no password.

@@ -11,9 +11,13 @@ namespace {
 
 constexpr std::time_t kWarningPauseSeconds = std::time_t{24} * 3600;
 
-void log_reload(const Status& status, const char* what) {
-  if (status) return log::info("took up the changed {}", what);
-  log::warning("goes on with the {} that it has: {}", what, status.error().message);
+bool log_reload(const Status& status, const char* what) {
+  if (status) {
+    log::info("took up the changed {}", what);
+  } else {
+    log::warning("goes on with the {} that it has: {}", what, status.error().message);
+  }
+  return status.ok();
 }
 
 }  // namespace
@@ -49,7 +53,8 @@ Access::Access(AccessFiles files)
 Result<Access> Access::load(AccessFiles files) {
   Access access(std::move(files));
   if (!access.files_.passwords.empty()) {
-    if (Status status = access.read_passwords(); !status) return status.error();
+    if (Status status = access.read_passwords(Passwords::IfEmpty::kFail); !status)
+      return status.error();
   }
   if (!access.files_.tls.certificate.empty()) {
     if (Status status = access.use(TlsServer::load(access.files_.tls)); !status)
@@ -59,8 +64,8 @@ Result<Access> Access::load(AccessFiles files) {
   return access;
 }
 
-Status Access::read_passwords() {
-  auto read = Passwords::read(files_.passwords);
+Status Access::read_passwords(Passwords::IfEmpty if_empty) {
+  auto read = Passwords::read(files_.passwords, if_empty);
   if (!read) return read.error();
   for (const std::string& warning : read->warnings()) log::warning("{}", warning);
   passwords_ = std::make_unique<const Passwords>(std::move(*read));
@@ -73,16 +78,19 @@ Status Access::use(Result<TlsServer> tls) {
   return {};
 }
 
-void Access::refresh() {
-  if (password_file_.has_settled_change()) log_reload(read_passwords(), "passwords");
-  if (!tls_) return;
+Access::Reloaded Access::refresh() {
+  Reloaded reloaded;
+  reloaded.passwords = password_file_.has_settled_change() &&
+                       log_reload(read_passwords(Passwords::IfEmpty::kWarn), "passwords");
+  if (!tls_) return reloaded;
   if (certificate_files_.has_settled_change()) {
     log_reload(use(tls_->with_new_certificate()), "certificate and key");
   }
-  if (authority_file_.has_settled_change()) {
-    log_reload(use(tls_->with_new_authority()), "authorities and revocation lists");
-  }
+  reloaded.authorities =
+      authority_file_.has_settled_change() &&
+      log_reload(use(tls_->with_new_authority()), "authorities and revocation lists");
   log_due_warnings();
+  return reloaded;
 }
 
 std::vector<std::string> Access::take_due_warnings(std::time_t now) {

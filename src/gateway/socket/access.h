@@ -22,6 +22,12 @@ struct AccessFiles {
 
 class Access {
  public:
+  // After either of these, the open connections have to be checked again.
+  struct Reloaded {
+    bool passwords = false;
+    bool authorities = false;
+  };
+
   static Result<Access> load(AccessFiles files);
 
   // Null where none is asked for, and where there is no TLS. Valid until refresh().
@@ -31,8 +37,9 @@ class Access {
 
   // To be called every second or so. Reads files again once they have changed, and rest: the
   // passwords, the certificate with its key, and the authority, each by itself. What cannot be used
-  // then is logged, and what was read of it before stays. It also logs the due warnings.
-  void refresh();
+  // then is logged, and what was read of it before stays. A file without passwords is usable
+  // then, and admits nobody. It also logs the due warnings.
+  Reloaded refresh();
 
   // The warnings of the TLS files, if they have changed or were last returned a day ago.
   std::vector<std::string> take_due_warnings(std::time_t now);
@@ -57,7 +64,7 @@ class Access {
   };
 
   explicit Access(AccessFiles files);
-  Status read_passwords();
+  Status read_passwords(Passwords::IfEmpty if_empty);
   Status use(Result<TlsServer> tls);
   void log_due_warnings();
 

@@ -99,10 +99,17 @@ TEST_F(AccessTest, ChangedFilesAreTakenUpOnceTheyRest) {
   EXPECT_FALSE(access->passwords()->accept("second"));  // somebody may still be writing
   access->refresh();
   EXPECT_TRUE(access->passwords()->accept("second"));
-  write("\n");  // an emptied file opens nothing and closes nothing
+  write("readable by others\n");
+  ::chmod(path("passwords").c_str(), 0644);
   access->refresh();
-  access->refresh();
+  EXPECT_FALSE(access->refresh().passwords);
   EXPECT_TRUE(access->passwords()->accept("first"));
+  write("\n");  // The last password can be removed too.
+  access->refresh();
+  EXPECT_TRUE(access->refresh().passwords);
+  EXPECT_FALSE(access->passwords()->accept("first"));
+  EXPECT_FALSE(access->passwords()->accept(""));
+  EXPECT_FALSE(access->anybody());
   write("third\n");
   access->refresh();
   access->refresh();

@@ -17,8 +17,8 @@ bool is_loopback(const ip::address& address) {
 std::optional<std::string> exposure_at(const ip::tcp::endpoint& endpoint) {
   if (is_loopback(endpoint.address())) return std::nullopt;
   return "anybody who reaches " + name_of(endpoint) +
-         " can read and change everything: give --password-file, or --tls-ca for clients' "
-         "certificates, or --host 127.0.0.1";
+         " can read and change everything that the user default may: give --password-file, or "
+         "--tls-ca for clients' certificates, or --host 127.0.0.1";
 }
 
 }  // namespace steward::gateway

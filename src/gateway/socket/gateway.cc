@@ -35,7 +35,7 @@ Error cannot_listen(const GatewayOptions& options, const std::string& reason) {
 
 constexpr const char* kOwnHostRemedy =
     "put an address of this machine in --host or in gateway_host of the cluster file; without "
-    "either, a gateway uses the address of its site's first server";
+    "either, a gateway listens on 127.0.0.1";
 
 // How often files of passwords and certificates are looked at.
 constexpr std::chrono::seconds kRefreshInterval(1);
@@ -106,6 +106,7 @@ class ListeningGateway final : public Gateway {
     common_->shared.users.unnamed_apart = options.unnamed_apart;
     common_->shared.accountability = options.accountability;
     common_->shared.any_database = options.any_database;
+    common_->shared.reaches_cluster = options.reaches_cluster;
     common_->shared.request_deadline = options.request_deadline;
     common_->shared.subscribers.timeout = options.subscriber_timeout;
     common_->max_handshakes = options.max_handshakes;
@@ -139,7 +140,7 @@ class ListeningGateway final : public Gateway {
   }
 
   void stop(Duration patience, std::function<void()> done) override {
-    doors_.clear();
+    common_->on_last_admission = [this] { doors_.clear(); };
     common_->stop(patience, std::move(done));
   }
 
@@ -153,7 +154,9 @@ class ListeningGateway final : public Gateway {
  private:
   void refresh_later() {
     refresh_ = host_.after(kRefreshInterval, [this] {
-      access_->refresh();
+      const Access::Reloaded reloaded = access_->refresh();
+      if (reloaded.passwords) common_->check_passwords();
+      if (reloaded.authorities) common_->check_certificates();
       address_watch_->check();
       release_memory();
       refresh_later();
@@ -184,7 +187,8 @@ class ListeningGateway final : public Gateway {
     const auto exposure = exposure_at(endpoint);
     if (!exposure || !access_->anybody()) return {};
     if (!options.may_be_open) {
-      return bad_input("the cluster file has open_gateways = false, and " + *exposure);
+      return bad_input("the gateway does not start, because " + *exposure +
+                       ", or accept that risk with --unprotected");
     }
     log::warning("{}", *exposure);
     return {};
@@ -198,7 +202,7 @@ class ListeningGateway final : public Gateway {
       socket.write_some(asio::buffer(kFull), ignored);
       return;
     }
-    common_->admit(stream_of(std::move(socket), access_->tls()), name_of(peer));
+    common_->admit(stream_of(std::move(socket), *access_), name_of(peer));
   }
 
   // Out of file descriptors, most likely: others may be closed in a while.

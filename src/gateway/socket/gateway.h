@@ -28,7 +28,7 @@ struct GatewayOptions {
   std::uint32_t max_connections = 10'000;    // fewer, if the system does not allow so many
   std::size_t max_handshakes = 1000;         // of TLS, under way; the oldest gives way
   AccessFiles access;                        // who may use it
-  bool may_be_open = true;                   // whether anybody may, from other machines
+  bool may_be_open = false;                  // whether anybody may, from other machines
   std::size_t servers = 0;                   // to which the backend connects
   std::size_t window_scale = 1;              // as wire::window_scale says of the cluster
   std::size_t max_queued_bytes = 256 << 20;  // of the messages for all subscribers
@@ -37,6 +37,8 @@ struct GatewayOptions {
   // 0.
   Duration subscriber_timeout{0};
   Duration request_deadline = connect::kRequestDeadline;  // It should equal the backend's.
+  // Whether the backend is connected to enough servers to get an answer.
+  std::function<bool()> reaches_cluster = [] { return true; };
 };
 
 class Gateway {
@@ -58,9 +60,10 @@ class Gateway {
   virtual std::string addresses() const = 0;  // on which it listens, for the log
   virtual void measure(metrics::Samples& samples) const = 0;
 
-  // Takes no more clients or commands, answers those that it has sent on, refuses those that it has
-  // only read unless they may record a job, and calls `done` when every connection is closed: after
-  // `patience` at the latest. Once, on the context's thread.
+  // Refuses pops, and serves everything else until workers have had time to record their jobs. Then
+  // it takes no more clients or commands, answers those that it has sent on, and refuses those that
+  // it has only read unless they may record a job. It calls `done` when every connection is closed:
+  // after `patience` at the latest. Once, on the context's thread.
   virtual void stop(Duration patience, std::function<void()> done) = 0;
 };
 

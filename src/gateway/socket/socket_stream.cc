@@ -45,14 +45,14 @@ Io outcome_of(const ErrorOf& error) {
 
 class SocketStream final : public Stream, private Handshake {
  public:
-  SocketStream(tcp::socket socket, const TlsServer* server)
-      : socket_(std::move(socket)), has_tls_(server != nullptr) {
+  SocketStream(tcp::socket socket, const Access& access)
+      : socket_(std::move(socket)), access_(access), has_tls_(access.tls() != nullptr) {
     ErrorOf ignored;
     std::ignore = socket_.non_blocking(true, ignored);
     std::ignore = socket_.set_option(tcp::no_delay(true), ignored);
     std::ignore = socket_.set_option(asio::socket_base::keep_alive(true), ignored);
     notice_vanishing(socket_.native_handle());
-    if (has_tls_) session_ = server->new_session(socket_.native_handle());
+    if (has_tls_) session_ = access.tls()->new_session(socket_.native_handle());
   }
 
   Handshake* tls() override { return has_tls_ ? this : nullptr; }
@@ -149,6 +149,8 @@ class SocketStream final : public Stream, private Handshake {
     return outcome;
   }
 
+  Status check_certificate() override { return access_.tls()->check_client(session_.get()); }
+
   Io note_result(int result) {
     if (result == 1) return Io::kDone;
     const int error = SSL_get_error(session_.get(), result);
@@ -166,6 +168,7 @@ class SocketStream final : public Stream, private Handshake {
   }
 
   tcp::socket socket_;
+  const Access& access_;
   const bool has_tls_;
   TlsSession session_;             // It is null without TLS, or without memory for it.
   Wait wanted_ = Wait::wait_read;  // TLS may have to read in order to write, and the reverse.
@@ -181,8 +184,8 @@ std::string name_of(const tcp::endpoint& endpoint) {
   return (v6 ? "[" + address + "]" : address) + ":" + std::to_string(endpoint.port());
 }
 
-std::unique_ptr<Stream> stream_of(tcp::socket socket, const TlsServer* tls) {
-  return std::make_unique<SocketStream>(std::move(socket), tls);
+std::unique_ptr<Stream> stream_of(tcp::socket socket, const Access& access) {
+  return std::make_unique<SocketStream>(std::move(socket), access);
 }
 
 }  // namespace steward::gateway

@@ -6,14 +6,14 @@
 #include <string>
 
 #include "gateway/connection/stream.h"
-#include "gateway/socket/tls.h"
+#include "gateway/socket/access.h"
 
 namespace steward::gateway {
 
 // As people write it: "[::1]:6379".
 std::string name_of(const boost::asio::ip::tcp::endpoint& endpoint);
 
-// `tls` is null for a plain connection.
-std::unique_ptr<Stream> stream_of(boost::asio::ip::tcp::socket socket, const TlsServer* tls);
+// The stream uses TLS if `access` does, and must be closed before `access` is destroyed.
+std::unique_ptr<Stream> stream_of(boost::asio::ip::tcp::socket socket, const Access& access);
 
 }  // namespace steward::gateway

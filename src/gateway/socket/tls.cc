@@ -363,4 +363,23 @@ TlsSession TlsServer::new_session(int socket) const {
   return session;
 }
 
+Status TlsServer::check_client(SSL* session) const {
+  const std::unique_ptr<X509_STORE_CTX, Free<X509_STORE_CTX_free>> verification(
+      X509_STORE_CTX_new());
+  X509_STORE_CTX* const check = verification.get();
+  if (check == nullptr ||
+      X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(context_.get()),
+                          SSL_get0_peer_certificate(session),
+                          SSL_get_peer_cert_chain(session)) != 1 ||
+      X509_STORE_CTX_set_default(check, "ssl_client") != 1) {
+    return cannot_set_up_tls();
+  }
+  X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check),
+                                   SSL_get_security_level(session));
+  const bool is_valid = verify_unless_revoked(check, nullptr) == 1;
+  ERR_clear_error();
+  if (is_valid) return {};
+  return bad_input(X509_verify_cert_error_string(X509_STORE_CTX_get_error(check)));
+}
+
 }  // namespace steward::gateway

@@ -41,6 +41,9 @@ class TlsServer {
 
   // Of a connection, on its socket. Null when there is no memory for it.
   TlsSession new_session(int socket) const;
+  // Repeats the check of a completed handshake, which an earlier TlsServer may have made. This
+  // server must have an authority.
+  Status check_client(ssl_st* session) const;
   const ssl_ctx_st* context() const { return context_.get(); }
 
  private:

@@ -41,7 +41,7 @@ TEST(Gateways, ServeTheirUsersAcrossOutagesAndRepeatTheirTrace) {
         "write waits for an earlier change of subscriptions",
         "user publishes without awaiting its subscription", "waiters of a key pop together",
         "crew of workers gets its jobs", "Redis user repeats a pipeline",
-        "transaction of a Redis user meets a conflict"}) {
+        "gateway reads ahead of unread replies", "transaction of a Redis user meets a conflict"}) {
     EXPECT_GT(probes.at(name), 0U) << name;
   }
 }

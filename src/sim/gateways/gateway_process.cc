@@ -111,7 +111,7 @@ void GatewayProcess::tell(const std::string& what) const {
   if (env_.tell) env_.tell("gateway of site " + std::to_string(clients_.beside(0).site), what);
 }
 
-bool GatewayProcess::is_listening() const { return is_running() && !common_->stopping; }
+bool GatewayProcess::is_listening() const { return is_running() && !common_->shared.refuses_pops; }
 
 std::shared_ptr<Socket> GatewayProcess::connect(std::string address, Socket::Listener listener) {
   STEWARD_CHECK(is_listening());

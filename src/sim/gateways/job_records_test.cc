@@ -110,6 +110,18 @@ class JobRecords : public testing::Test {
     backend_.hold();
     return worker;
   }
+  void expect_records_to_be_served(User& worker) {
+    User& pooled = connect("PING\n");
+    begin_to_stop();
+    pass(3s);
+    send(worker, "SADD taken job\n");
+    EXPECT_EQ(worker.replies, ":1\r\n");
+    send(pooled, kRecord);
+    EXPECT_THAT(pooled.replies, EndsWith(kRecorded));
+    EXPECT_THAT(connect(kRecord).replies, EndsWith(kRecorded));
+    pass(2s);
+    EXPECT_TRUE(has_stopped_);
+  }
   User& hold_record_behind_a_subscription() {
     User& worker = take_job_before_an_outage();
     connect("SUBSCRIBE c\n");
@@ -133,14 +145,21 @@ class JobRecords : public testing::Test {
     backend_.pass_deadlines();
     pass(50ms);
   }
+  void begin_to_stop(Duration patience = 8s) {
+    gateway_->stop(patience, [this] { has_stopped_ = true; });
+  }
+  // Afterwards the gateway reads no further commands.
   void stop(Duration patience = 60s) {
-    gateway_->stop(patience, [] {});
+    begin_to_stop(patience);
+    pass(gateway::OutstandingPops::kTimeToRecord);
+    ASSERT_TRUE(gateway_->stopping);
   }
 
   EventQueue events_;
   VirtualHost host_{events_, {}, Random(1)};
   HoldingBackend backend_{host_};
   std::list<User> users_;
+  bool has_stopped_ = false;
   std::shared_ptr<gateway::Common> gateway_ = std::make_shared<gateway::Common>(host_, backend_);
 };
 
@@ -190,6 +209,37 @@ TEST_F(JobRecords, ALaterTransactionOfTheSameWorkerHasADeadline) {
   send(worker, kRecord);
   pass_deadlines();
   EXPECT_THAT(worker.replies, HasSubstr("-UNKNOWN "));
+}
+
+TEST_F(JobRecords, AStoppingGatewayReadsThemOnAnyConnectionAfterABlockingPop) {
+  expect_records_to_be_served(connect("RPUSH q job\nBLPOP q 0\n"));
+}
+
+TEST_F(JobRecords, AStoppingGatewayReadsThemOnAnyConnectionAfterAPlainPop) {
+  expect_records_to_be_served(connect("RPUSH q job\nLPOP q\n"));
+}
+
+TEST_F(JobRecords, AStoppingGatewayWaitsForNoneIfNoJobWasTaken) {
+  connect("LPOP q\nSET k 1\n");
+  begin_to_stop();
+  pass(100ms);
+  EXPECT_TRUE(has_stopped_);
+}
+
+TEST_F(JobRecords, AStoppingGatewayHandsOutNoFurtherJob) {
+  User& worker = connect("RPUSH q 1 2 3\nBLPOP q 0\n");
+  backend_.hold();
+  const User& late = connect("BLPOP q 0\n");
+  ASSERT_EQ(gateway_->pops->size(), 1U);
+  begin_to_stop();
+  backend_.release();
+  for (const char* pop : {"BLPOP q 0\n", "RPOP q\n", "MULTI\nLPOP q\nEXEC\n"}) {
+    send(worker, pop);
+    EXPECT_THAT(worker.replies, HasSubstr("-CLUSTERDOWN the gateway is stopping"));
+  }
+  EXPECT_THAT(late.replies, HasSubstr("-CLUSTERDOWN the gateway is stopping"));
+  send(worker, "LRANGE q 0 -1\n");
+  EXPECT_EQ(worker.replies, "*2\r\n$1\r\n2\r\n$1\r\n3\r\n");
 }
 
 TEST_F(JobRecords, AStoppingGatewaySendsOneThatWaitsForASubscription) {
