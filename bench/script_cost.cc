@@ -122,7 +122,7 @@ class TimedScripts {
   TimedScripts() {
     kv::ScriptOrder order;
     order.mutable_allow()->set_all(true);
-    STEWARD_CHECK(scripts_.follow(order));
+    STEWARD_CHECK(scripts_.follow(order, Rules::newest()));
   }
 
   Timing time(const kv::Request& request) {

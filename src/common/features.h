@@ -287,7 +287,7 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "A full store accepts a cleanup that rebuilds the index of a collection."},
     {Feature::kHiddenNames, 10, "SCAN reveals nothing about the names of keys that are hidden."},
     {Feature::kPinnedScripts, 10, "An allowed SHA-1 digest admits only one source of a script."},
-    {Feature::kExplicitRules, 10, "The rule of a client key or of `default` cannot be deleted."},
+    {Feature::kExplicitRules, 10, "A rule that limits a client key or `default` is never deleted."},
     {Feature::kOtherRedisRules, 10, "Access rules can have the words of other releases of Redis."},
     {Feature::kFaithfulTitles, 10,
      "The title of an update in the graph keeps its key's bytes, and shows what it leaves out."},

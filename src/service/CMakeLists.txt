@@ -45,7 +45,7 @@ steward_test(guarded_store
   SOURCES
     access/permit_test.cc
     audit/live_store_test.cc audit/member_writers_test.cc
-    commands/key_commands_test.cc
+    commands/hidden_names_test.cc commands/key_commands_test.cc commands/script_store_test.cc
     data/ordered_tree_test.cc
     exchange/exchange_test.cc
     messages/broker_test.cc messages/wild_parts_test.cc

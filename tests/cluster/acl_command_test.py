@@ -1,12 +1,15 @@
 """`steward acl`, and what rules mean for backups, restores and marks."""
 
+import hashlib
 import json
+import re
 import subprocess
 import unittest
 
 from cluster_case import PATIENCE_S, ClusterCase, Redis, ReplyError, wait_for
 
 REFUSED = 3  # the exit code
+EVERYTHING = "allkeys allchannels allcommands"
 
 
 class CommandCase(ClusterCase):
@@ -34,12 +37,14 @@ class CommandCase(ClusterCase):
             return redis.command(*words)
 
     def delete_rules(self):
-        self.steward("acl set", "--user default on")
+        self.steward("acl set", f"--user default reset on nopass {EVERYTHING}")
         rules = self.rules()
-        for kind in ("key", "user"):
-            for name, one in rules[kind + "s"].items():
-                if one["rule"]:
-                    self.steward("acl delete", f"--{kind} {name}")
+        for name, one in rules["keys"].items():
+            if one["rule"]:
+                self.steward("acl set", f"--key {name} reset {EVERYTHING}")
+                self.steward("acl delete", f"--key {name}")
+        for name in rules["users"]:
+            self.steward("acl delete", f"--user {name}")
 
 
 class Editing(CommandCase):
@@ -89,6 +94,28 @@ class Editing(CommandCase):
                       self.steward("acl set", "--key app +@all", "app", code=REFUSED))
         self.assertIn("has no rule", self.steward("acl delete", "--user ann", code=REFUSED))
         self.assertEqual(self.rules(), before)
+
+    def test_deleting_a_rule_grants_nothing(self):
+        for owner in ("--key app", "--user default"):
+            self.steward("acl set", f"{owner} reset")
+            before = self.rules()
+            refusal = self.steward("acl delete", owner, code=REFUSED)
+            self.assertEqual(self.rules(), before)
+            for remedy in re.findall("`steward acl set (.*?)`", refusal):
+                self.steward("acl set", remedy)
+            self.steward("acl delete", owner)
+
+    def test_a_script_is_allowed_by_its_source(self):
+        first, second = b"return 1\n", b"return 2"
+        (self.directory / "first.lua").write_bytes(first)
+        digest = hashlib.sha1(second).hexdigest()
+        said = self.steward("scripts", f"--allow-file first.lua --allow {digest}")
+        self.assertRegex(said, f"{hashlib.sha1(first).hexdigest()} .*{hashlib.sha256(first).hexdigest()}")
+        self.assertIn(f"{digest}  will be pinned", said)
+        self.assertEqual([self.command("EVAL", one, 0) for one in (first, second)], [1, 2])
+        self.assertIn(hashlib.sha256(second).hexdigest(), self.steward("scripts"))
+        (self.directory / "long.lua").write_bytes(b" " * 70000)
+        self.assertIn("never run", self.steward("scripts", "--allow-file long.lua", code=REFUSED))
 
     def test_warnings(self):
         self.assertNotIn("warning", self.steward("acl list"))
@@ -199,6 +226,9 @@ class AtVersion7(CommandCase):
         for words in (("acl list",), ("acl set", "--user ann on"), ("acl delete", "--key app"),
                       ("maxmemory", "--message-log 1MiB")):
             self.assertIn("steward rules --raise", self.steward(*words, code=REFUSED))
+        (self.directory / "one.lua").write_text("return 1")
+        self.assertIn("steward rules --raise",
+                      self.steward("scripts", "--allow-file one.lua", code=REFUSED))
         self.command("MSET", "a", 1, "b", 2)
         for arguments in ("--out copy", "--snapshot saved"):
             self.assertIn("2 keys", self.steward("backup", arguments))

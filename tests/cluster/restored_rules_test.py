@@ -70,6 +70,16 @@ class RestoredRules(SnapshotCase):
                          f"gateway-elsewhere.*gateway-{new.sites[0]}")
         self.assertIn("no rule limits", self.restore(new, "--acl=snapshot"))
 
+    def test_a_snapshot_without_their_rules_frees_neither_a_key_nor_default(self):
+        cluster = self.cluster("paxos", "single", 1)
+        self.steward(cluster, "backup", "--snapshot", self.snapshot)
+        self.steward(cluster, "acl", "set", f"--key=gateway-{cluster.sites[0]}", "~public:*", "+@all")
+        self.steward(cluster, "acl", "set", "--user=default", "resetchannels")
+        self.steward(cluster, "acl", "set", "--user=ann", "on")
+        self.assertRegex(self.restore(cluster, "--acl=snapshot"),
+                         "also kept.*\n  key gateway.*\n  user default.*\n.*dropped.*\n  user ann")
+        self.assertIsInstance(self.card(cluster), ReplyError)
+
     def test_version_8_lists_its_rules_to_an_operator_that_cannot_read(self):
         cluster = self.cluster("paxos", "single", 1, keygen=VERSION_8)
         self.card(cluster, *(("SET", key, LARGE[key]) for key in list(LARGE)[:3]))

@@ -7,7 +7,9 @@
 
 #include "cli/client/store_order.h"
 #include "cli/commands.h"
+#include "crypto/key_file_io.h"
 #include "process/exit_code.h"
+#include "process/output.h"
 #include "service/commands/command_table.h"
 #include "service/commands/script_store.h"
 
@@ -17,6 +19,7 @@ namespace {
 struct ScriptsFlags {
   SiteClientOptions client;
   std::vector<std::string> allow;
+  std::vector<std::string> allow_files;
   std::vector<std::string> deny;
 };
 
@@ -37,11 +40,44 @@ Status add_named_scripts(const std::vector<std::string>& words, kv::ScriptPolicy
   return {};
 }
 
+// A client sends the bytes of a script as they are, so the file is not decoded.
+Status add_script_files(const std::vector<std::string>& paths, kv::ScriptOrder& order) {
+  for (const std::string& path : paths) {
+    const auto source = crypto::read_public_file(path);
+    if (!source) return source.error();
+    if (source->view().size() > script::kMaxSourceBytes) {
+      return bad_input(fmt::format("{} could never run, because a script has at most {} bytes",
+                                   path, script::kMaxSourceBytes));
+    }
+    const auto listed = kv::ListedScript::of_source(source->view());
+    process::remark("{} has the digest {}\n", path, listed.digest);
+    order.mutable_allow()->add_digests(listed.encode());
+  }
+  return {};
+}
+
+// The errors of older cluster versions are frozen, so they cannot say that a later one has pins.
+Error explain_refused_scripts(const ScriptsFlags& flags, const Error& error) {
+  if (flags.allow_files.empty() || error.message.find("a digest has 40") == std::string::npos) {
+    return error;
+  }
+  return bad_input(
+      "nothing has changed, because --allow-file needs cluster version 10: see `steward rules "
+      "--raise`");
+}
+
+void print_listed_script(const kv::ListedScript& listed) {
+  if (!listed.pin) return fmt::print("  {}\n", listed.digest);
+  fmt::print("  {}  {}\n", listed.digest,
+             listed.pin->empty() ? "will be pinned to the first source that a client sends"
+                                 : "is pinned to the SHA-256 hash " + *listed.pin);
+}
+
 void print_script_policy(const kv::ScriptPolicy& policy) {
   if (policy.all()) return fmt::print("All scripts are allowed.\n");
   if (policy.digests().empty()) return fmt::print("No script is allowed.\n");
   fmt::print("Only the scripts with these digests are allowed:\n");
-  for (const Bytes& digest : policy.digests()) fmt::print("  {}\n", digest);
+  for (const Bytes& entry : policy.digests()) print_listed_script(kv::ListedScript::decode(entry));
 }
 
 int run_scripts(const ScriptsFlags& flags) {
@@ -49,11 +85,12 @@ int run_scripts(const ScriptsFlags& flags) {
   Status named;
   if (!flags.deny.empty()) named = add_named_scripts(flags.deny, *order.mutable_deny());
   if (named && !flags.allow.empty()) named = add_named_scripts(flags.allow, *order.mutable_allow());
+  if (named) named = add_script_files(flags.allow_files, order);
   if (!named) return process::report(named.error());
   kv::Request request;
   request.set_script_order(order.SerializeAsString());
   const auto response = submit_store_order(flags.client, request);
-  if (!response) return process::report(response.error());
+  if (!response) return process::report(explain_refused_scripts(flags, response.error()));
   if (!response->has_scripts()) {
     return process::report(
         bad_input("the cluster's version has no scripts: see `steward rules --raise`"));
@@ -71,10 +108,15 @@ void add_scripts(process::Verb app, int& exit_code) {
       "Show or change which Lua scripts clients may run.\n"
       "No script is allowed at first, because all servers run the same interpreter and\n"
       "a flaw in it would compromise them all at once. Prefer to list the scripts that\n"
-      "your libraries need: the error of a refused script shows its digest. Only an\n"
-      "operator can use this command.");
+      "your libraries need: the error of a refused script shows its digest. Two scripts\n"
+      "can have one SHA-1 digest, so a listed digest is pinned to one source: that of\n"
+      "--allow-file, or else the first that a client sends. Only an operator can use\n"
+      "this command.");
   add_site_client_options(verb, flags->client);
   verb.add_option("--allow", flags->allow, "SHA-1 digests of scripts to allow, or 'all'");
+  verb.add_option("--allow-file", flags->allow_files,
+                  "Files with scripts to allow. Each must have exactly the bytes that\n"
+                  "clients send, including any final line break");
   verb.add_option("--deny", flags->deny,
                   "Digests to take off the list, or 'all' to allow nothing. It takes\n"
                   "effect before --allow");

@@ -142,7 +142,10 @@ Status RestoredRules::settle(const wire::RestoreProgress& progress, bool were_ed
   of_cluster_.clear_own();
   const kv::RuleTable cluster(of_cluster_);
   choice_.seen_version = cluster.version();
-  const auto kept = cluster.settle_restore(snapshot, choice_);
+  const auto kept = cluster.settle_restore(snapshot, choice_, Rules(progress.cluster_version()));
+  if (!kept && choice_.chosen) {
+    return refusal_over_rules("nothing is restored, because " + kept.error().message, progress);
+  }
   if (!kept) {
     process::remark("Access rules that only the snapshot has:\n{}",
                     list_rules_except(of_snapshot_, of_cluster_));
@@ -168,6 +171,7 @@ Status RestoredRules::settle(const wire::RestoreProgress& progress, bool were_ed
       check_names_of_keys(*kept == RulesOf::kSnapshot ? of_snapshot_ : of_cluster_);
   if (!named) return refusal_over_rules(named.error().message, progress);
   kept_ = *kept;
+  keeps_limits_ = Rules(progress.cluster_version()).has(Feature::kExplicitRules);
   return {};
 }
 
@@ -197,9 +201,16 @@ Status RestoredRules::report(const wire::RestoreProgress& progress) const {
   }
   if (!had_acl && kv::RuleTable(of_snapshot_).empty()) return {};
   const bool takes = kept_ == RulesOf::kSnapshot;
-  const kv::RuleSet& kept = takes ? of_snapshot_ : of_cluster_;
+  const kv::RuleSet& chosen = takes ? of_snapshot_ : of_cluster_;
   fmt::print("Access rules kept, from the {}:\n{}", takes ? "snapshot" : "cluster",
-             list_rules_except(kept));
+             list_rules_except(chosen));
+  kv::RuleTable table(chosen);
+  if (keeps_limits_) table.keep_limits_of(kv::RuleTable(of_cluster_));
+  const kv::RuleSet kept = table.shown_to("", true);
+  if (!table.has_same_rules(kv::RuleTable(chosen))) {
+    fmt::print("Access rules also kept, because their owners would otherwise have all rights:\n{}",
+               list_rules_except(kept, chosen));
+  }
   fmt::print("Access rules dropped, from the {}:\n{}", takes ? "cluster" : "snapshot",
              list_rules_except(takes ? of_cluster_ : of_snapshot_, kept));
   if (const auto own = own_client(options_.connection))

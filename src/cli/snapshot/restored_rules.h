@@ -37,6 +37,7 @@ class RestoredRules {
   kv::RuleSet of_cluster_;
   bool may_hold_state_ = true;   // That needs the right to read everything.
   std::optional<RulesOf> kept_;  // It is empty if there was nothing to settle.
+  bool keeps_limits_ = false;    // The cluster has Feature::kExplicitRules.
 };
 
 }  // namespace steward::cli

@@ -28,6 +28,16 @@ class Permissions : public GuardedStoreTest {
     return in_brief(response.values(0));
   }
 
+  // Returns the error.
+  std::string delete_rule(bool of_client, const Bytes& name) {
+    Request request = editing_rule(of_client, name, "reset");
+    auto order = decoded_as<RulesOrder>(request.rules_order());
+    order.mutable_edits(0)->set_removes(true);
+    request.set_rules_order(order.SerializeAsString());
+    const Response response = send("operator", request);
+    return response.has_rules() ? "" : response.values(0).error();
+  }
+
   std::string run_as(const Bytes& user, BytesView credential, const std::string& line) {
     Login login;
     login.set_user(user);
@@ -110,11 +120,15 @@ TEST_F(Permissions, TheCursorsOfASearchDoNotDependOnHiddenNames) {
   EXPECT_EQ(replies_beside("one:"), replies_beside("another:"));
 }
 
+// Since version 10, hidden keys have a flat price.
 TEST_F(Permissions, ASearchEndsEarlyAmongKeysThatAreCostlyToCheck) {
-  set_rule(true, "gateway", "~*" + Bytes(126, '?') + "b");
-  for (int i = 0; i < 100; ++i)
-    run("operator", "SET " + Bytes(1000, 'a') + std::to_string(i) + " 1");
-  EXPECT_NE(search({"SCAN 0"}).values(0).array().values(0).bulk(), "0");
+  for (const auto& [version, end] : {std::pair(Rules(9), "c"), std::pair(Rules::newest(), "b")}) {
+    store_ = new_store(version);
+    set_rule(true, "gateway", "+@all ~*" + Bytes(126, '?') + "b");
+    for (int i = 0; i < 100; ++i)
+      run("operator", "SET " + Bytes(1000, 'a') + std::to_string(i) + end + " 1");
+    EXPECT_NE(search({"SCAN 0 COUNT 1000"}).values(0).array().values(0).bulk(), "0");
+  }
 }
 
 TEST_F(Permissions, ASenderThatPredatesThemGetsNoFilteredSearch) {
@@ -257,6 +271,72 @@ TEST_F(Permissions, ABadOrderChangesNothing) {
   EXPECT_EQ(store_.signal(wire::Signal::kPermissions), 1U);
 }
 
+TEST_F(Permissions, ARuleIsDeletedOnlyIfThatGrantsNothing) {
+  for (const char* words :
+       {"reset", "reset ~* +@all", "reset &* +@all", "reset ~* &* +@all -get"}) {
+    set_rule(true, "gateway", words);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "acl set --key gateway reset allkeys",
+                        delete_rule(true, "gateway"));
+  }
+  EXPECT_EQ(run("gateway", "GET secret"), "NOPERM");
+  set_rule(true, "gateway", "reset allkeys allchannels allcommands");
+  EXPECT_EQ(delete_rule(true, "gateway"), "");
+
+  for (const char* words : {"off", "on resetpass", "nopass -get"}) {
+    set_rule(false, "default", words);
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "acl set --user default reset on nopass allkeys",
+                        delete_rule(false, "default"));
+  }
+  EXPECT_EQ(run("gateway", "GET secret"), "NOPERM");
+  set_rule(false, "default", "reset on nopass allkeys allchannels allcommands");
+  EXPECT_EQ(delete_rule(false, "default"), "");
+  set_rule(false, "ann", "off");
+  EXPECT_EQ(delete_rule(false, "ann"), "");
+}
+
+TEST_F(Permissions, Version9DeletesAnyRule) {
+  store_ = new_store(Rules(9));
+  set_rule(true, "gateway", "reset");
+  set_rule(false, "default", "off");
+  EXPECT_EQ(delete_rule(true, "gateway") + delete_rule(false, "default"), "");
+  EXPECT_EQ(run("gateway", "SET secret 1"), "OK");
+}
+
+TEST_F(Permissions, ARestoreSinceVersion10LeavesNoLimitedOwnerWithoutARule) {
+  for (const Rules version : {Rules(9), Rules::newest()}) {
+    const bool keeps = version.has(Feature::kExplicitRules);
+    store_ = new_store(version);
+    set_rule(true, "both", "~* +set");
+    saved_.save(store_);
+    set_rule(true, "both", "reset");
+    set_rule(true, "gateway", "~own:* +@all");
+    set_rule(false, "default", "-append");
+    set_rule(false, "ann", "on nopass ~* +@all");
+    restore(saved_, RulesOf::kSnapshot);
+    EXPECT_EQ(run("both", "SET a 1"), "OK");
+    EXPECT_EQ(run("gateway", "SET a 1"), keeps ? "NOPERM" : "OK");
+    EXPECT_EQ(run("operator", "APPEND a 1"), keeps ? "NOPERM" : "2");
+    EXPECT_EQ(run_as("ann", "", "GET own:a"), "NOPERM");
+  }
+}
+
+TEST_F(Permissions, ARestoreIsRefusedIfTheRulesThatStayWouldNotFit) {
+  const auto large_table = [](const std::string& prefix) {
+    RuleSet rules;
+    for (int i = 0; i < 600; ++i) {
+      NamedRule& one = *rules.add_clients();
+      one.set_name(prefix + std::to_string(i));
+      one.mutable_rule()->add_channels(Bytes(1000, 'c'));
+    }
+    return RuleTable(rules);
+  };
+  const RuleTable cluster = large_table("a");
+  const RulesChoice choice{RulesOf::kSnapshot};
+  EXPECT_FALSE(cluster.settle_restore(large_table("b"), choice, Rules::newest()).ok());
+  EXPECT_TRUE(cluster.settle_restore(large_table("a"), choice, Rules::newest()).ok());
+  EXPECT_TRUE(cluster.settle_restore(large_table("b"), choice, Rules(9)).ok());
+}
+
 TEST_F(Permissions, ARestoreAtVersion8BringsRulesOnlyToAClusterWithoutAny) {
   saved_.save(store_);
   set_rule(true, "gateway", "-get");
@@ -274,7 +354,7 @@ TEST_F(Permissions, AnOwnSnapshotNeedsNoChoiceOnlyIfTheRulesAreNoWider) {
     RulesOrder order;
     order.ParseFromString(editing_rule(name == "gateway", name, words).rules_order());
     order.mutable_edits(0)->set_removes(words == "delete");
-    EXPECT_TRUE(table.follow(order, Rules::newest()).ok()) << words;
+    EXPECT_TRUE(table.follow(order, Rules(9)).ok()) << words;
     return table;
   };
   RuleTable snapshot = edited({}, "gateway", "~a:* %R~b &c:* +@read +set -keys");
@@ -282,8 +362,8 @@ TEST_F(Permissions, AnOwnSnapshotNeedsNoChoiceOnlyIfTheRulesAreNoWider) {
   snapshot = edited(snapshot, "default", "off");
   const auto expect = [&](bool is_settled, const Bytes& name, const Lines& edits) {
     for (const std::string& words : edits) {
-      const auto kept =
-          edited(snapshot, name, words).settle_restore(snapshot, {.is_own_snapshot = true});
+      const auto kept = edited(snapshot, name, words)
+                            .settle_restore(snapshot, {.is_own_snapshot = true}, Rules::newest());
       EXPECT_EQ(kept.ok(), is_settled) << name << " " << words;
     }
   };

@@ -42,6 +42,27 @@ Status check_size(const AccessRule& rule) {
   return {};
 }
 
+// Whether the owner would gain rights by losing this rule. A key or the user "default" without a
+// rule has all rights.
+bool is_last_limit(bool of_client, BytesView name, AccessRule rule) {
+  if (!of_client && name != kDefaultUser) return false;
+  if (of_client) {
+    rule.set_enabled(true);
+    rule.set_nopass(true);
+  }
+  return !are_equal(rule, open_rule());
+}
+
+Error refusal_to_delete(const RuleEdit& edit) {
+  probe<"deletion of a limiting rule refused">();
+  const std::string set =
+      std::string("`steward acl set ") + (edit.of_client() ? "--key " : "--user ") + edit.name();
+  return bad_input("without its rule, '" + edit.name() +
+                   "' could do everything. To take all its rights away, run " + set +
+                   " reset`. To grant it everything, run " + set + " reset " +
+                   (edit.of_client() ? "" : "on nopass ") + "allkeys allchannels allcommands`");
+}
+
 bool replaces_users(const RulesOrder& order, Rules cluster_version) {
   return order.replaces_users() && cluster_version.has(Feature::kImportedRules);
 }
@@ -144,6 +165,11 @@ Status RuleTable::apply(const RuleEdit& edit, Rules cluster_version) {
   }
   ByName& rules = edit.of_client() ? clients_ : users_;
   if (edit.removes()) {
+    const AccessRule* rule = rule_in(rules, edit.name());
+    if (rule != nullptr && cluster_version.has(Feature::kExplicitRules) &&
+        is_last_limit(edit.of_client(), edit.name(), *rule)) {
+      return refusal_to_delete(edit);
+    }
     if (rules.erase(edit.name()) > 0) return {};
     return bad_input("'" + edit.name() + "' has no rule: see `steward acl list`");
   }
@@ -211,8 +237,18 @@ bool RuleTable::has_same_rules(const RuleTable& other) const {
          std::ranges::equal(users_, other.users_, same);
 }
 
-Result<RulesOf> RuleTable::settle_restore(const RuleTable& snapshot,
-                                          const RulesChoice& choice) const {
+Result<RulesOf> RuleTable::settle_restore(const RuleTable& snapshot, const RulesChoice& choice,
+                                          Rules cluster_version) const {
+  if (choice.chosen == RulesOf::kSnapshot && cluster_version.has(Feature::kExplicitRules)) {
+    RuleTable both = snapshot;
+    both.keep_limits_of(*this);
+    if (!both.has_same_rules(snapshot) && both.whole().ByteSizeLong() > kMaxBytes) {
+      return bad_input(
+          "the snapshot's access rules, with those that have to stay so that no client key gains "
+          "all rights, would exceed 1 MiB: shorten the cluster's rules of keys, or choose `--acl "
+          "cluster`");
+    }
+  }
   if (choice.chosen) {
     if (choice.seen_version == version_) return *choice.chosen;
     return bad_input(
@@ -226,6 +262,16 @@ Result<RulesOf> RuleTable::settle_restore(const RuleTable& snapshot,
   return bad_input(
       "its access rules differ from the cluster's. Choose with `steward restore --acl snapshot` or "
       "`--acl cluster`, which need Steward 0.5 or later");
+}
+
+void RuleTable::keep_limits_of(const RuleTable& cluster) {
+  for (const bool of_client : {true, false}) {
+    for (const auto& [name, rule] : of_client ? cluster.clients_ : cluster.users_) {
+      if (!is_last_limit(of_client, name, rule)) continue;
+      const bool is_kept = (of_client ? clients_ : users_).emplace(name, rule).second;
+      if (is_kept) probe<"restore keeps a limiting rule of the cluster">();
+    }
+  }
 }
 
 void RuleTable::continue_after_restore(BytesView lasting, RulesOf kept) {

@@ -41,7 +41,11 @@ class RuleTable : public OnePagePart<RuleTable, kAccessPage> {
 
   // This table is the cluster's. Returns whose rules a restore of `snapshot` leaves in force, or
   // fails if the operator has to choose. It is part of Feature::kChosenRestoreRules.
-  Result<RulesOf> settle_restore(const RuleTable& snapshot, const RulesChoice& choice) const;
+  Result<RulesOf> settle_restore(const RuleTable& snapshot, const RulesChoice& choice,
+                                 Rules cluster_version) const;
+  // This table is a snapshot's. It gains each rule of `cluster` whose owner would otherwise have
+  // all rights. It is part of Feature::kExplicitRules.
+  void keep_limits_of(const RuleTable& cluster);
   // The version does not go back in a restore, whichever rules are kept.
   Bytes lasting_state() const { return page().value_or(""); }
   void continue_after_restore(BytesView lasting, RulesOf kept);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/probe.h"
 #include "common/split_mix.h"
 #include "service/commands/request_trace.h"
 #include "service/data/keyspace.h"
@@ -39,6 +40,19 @@ Draft::Work most_work_of(const Call& call) {
   const std::uint64_t budget = call.collection_budget;
   return {budget, call.is_in_script ? kAllowedPerPaidUnit * budget
                                     : kMaxAllowedWork * call.setting.work_factor};
+}
+
+// A removal can write the remaining names of a sorted set again, while the old ones still count as
+// garbage. Freeing as much garbage at once keeps the store from growing, so that no transaction or
+// script is refused for a removal. The work is not charged, because a replay has other garbage.
+void shrink_to(Keyspace& map, std::uint64_t bytes) {
+  constexpr std::uint64_t kRecordsAtOnce = 8;
+  while (map.memory().used > bytes && map.nodes().has_garbage()) {
+    probe<"removal frees garbage at once">();
+    map.nodes().free_garbage(kRecordsAtOnce);
+  }
+  // A new branch between two long names with a common beginning can outweigh all the old names.
+  if (map.memory().used > bytes) map.grant_reserve(kReserveForWorkers);
 }
 
 }  // namespace
@@ -94,8 +108,7 @@ void CollectionCall::sweep() {
 }
 
 bool CollectionCall::has_room() const {
-  if (map_.memory().limit == 0) return true;
-  if (!spec_.flags.has(Flag::kDenyOom) && !spec_.moves()) return true;
+  if (map_.memory().limit == 0 || only_removes()) return true;
   std::int64_t added = draft_.added_bytes();
   for (const Change& change : changes_) {
     if (is_repeated(change)) continue;
@@ -111,6 +124,7 @@ bool CollectionCall::has_room() const {
 }
 
 void CollectionCall::commit(Keyspace& map) const {
+  const std::uint64_t used_before = map.memory().used;
   const std::uint64_t made_before = map.nodes().counters().records_made;
   draft_.commit(map.nodes());
   // No client can thus make garbage faster than it is freed.
@@ -130,6 +144,7 @@ void CollectionCall::commit(Keyspace& map) const {
       map.grant_reserve(kReserveForWorkers);
     }
   }
+  if (only_removes() && rules().has(Feature::kUnchargedRebuilds)) shrink_to(map, used_before);
 }
 
 // What follows a passed limit rests on incomplete results, and so does its error.

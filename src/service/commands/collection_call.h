@@ -91,6 +91,7 @@ class CollectionCall {
   bool finish(Value& reply);
   bool is_repeated(const Change& change) const;
   void sweep();
+  bool only_removes() const { return !spec_.flags.has(Flag::kDenyOom) && !spec_.moves(); }
   bool has_room() const;
   void commit(Keyspace& map) const;
 

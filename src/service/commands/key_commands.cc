@@ -1,6 +1,7 @@
 // These commands count, find, measure, watch, move, copy and delete keys of any type.
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstdint>
 #include <optional>
@@ -223,6 +224,10 @@ bool hides_some(const AccessRule* rule) {
   return rule != nullptr && !allows_prefix(*rule, "", {.read = true});
 }
 
+bool lets_write(const AccessRule* rule, BytesView key) {
+  return rule == nullptr || allows_key(*rule, key, {.write = true});
+}
+
 // Matches keys and counts the work, in units of about a nanosecond. Results of updates depend on
 // these prices, so they follow from sizes alone, whatever the matcher makes of them.
 class Search {
@@ -231,6 +236,7 @@ class Search {
       : map_(map),
         permit_(call.setting.permit),
         hides_keys_(hides_some(permit_.client_rule()) || hides_some(permit_.user_rule())),
+        hides_names_(hides_keys_ && call.setting.rules.has(Feature::kHiddenNames)),
         glob_(pattern),
         per_key_(map.uses_records() && map.size() > kLikelyCached ? kPerKeyOnDisk : kPerKey),
         per_byte_(2 + pattern.size() / 64),
@@ -241,14 +247,17 @@ class Search {
   std::uint64_t least_work(std::uint64_t keys) const { return keys * per_key_; }
 
   bool hides_keys() const { return hides_keys_; }
+  // If so, neither the reply nor the work may depend on where the hidden keys lie.
+  bool hides_names() const { return hides_names_; }
   bool may_see(BytesView key) const { return !hides_keys_ || permit_.may_read(key); }
   void charge_for_checks(std::uint64_t keys, BytesView name) {
     if (hides_keys_) work_ += keys * (per_key_ + permit_.price_of_key(name));
   }
 
   // A SCAN calls it for each key. It says whether the SCAN has to end even at a hidden one.
-  bool has_checked_enough(BytesView key) {
+  bool has_checked_enough(BytesView key, bool is_visible) {
     if (!hides_keys_) return false;
+    if (hides_names_ && !is_visible) return count_hidden(key) > kKeysOfFilteredScan;
     const bool is_long = key.size() > 4 * kUsualKeyBytes;
     if (is_long) charge_for_checks(1, key);
     return ++checked_ > (is_long && work_ >= kMaxRequestWork ? 1 : kKeysOfFilteredScan);
@@ -269,14 +278,25 @@ class Search {
   static constexpr std::uint64_t kPerKeyOnDisk = 1024;
   static constexpr std::uint64_t kLikelyCached = 1 << 16;  // keys
 
+  // A client can crowd a range with keys that it may write, so those must not add up with the
+  // others. The two rules count apart, because a gateway can write as one user and scan as another.
+  std::uint64_t count_hidden(BytesView key) {
+    probe<"hidden key counted apart from a client's own">();
+    const bool by_client = lets_write(permit_.client_rule(), key);
+    const bool by_user = lets_write(permit_.user_rule(), key);
+    return ++hidden_.at((by_client ? 2U : 0U) + (by_user ? 1U : 0U));
+  }
+
   const Keyspace& map_;
   const Permit& permit_;
   bool hides_keys_;
+  bool hides_names_;
   Glob glob_;
   std::uint64_t per_key_;
   std::uint64_t per_byte_;
   std::uint64_t& work_;
   std::uint64_t checked_ = 0;
+  std::array<std::uint64_t, 4> hidden_ = {};
 };
 
 // A cursor is the number of a bucket; or, counted from behind these, the upper part of a position:
@@ -341,7 +361,7 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   const auto visit = [&](RecordKey key) {
     if (end != 0 && cursor_at(key.position) >= end) return false;
     const bool is_visible = search.may_see(key.name);
-    const bool is_crowded = search.has_checked_enough(key.name);
+    const bool is_crowded = search.has_checked_enough(key.name, is_visible);
     if ((is_crowded || (is_visible && enough())) && cursor_at(key.position) != cursor_at(last)) {
       goes_on_at = cursor_at(key.position);
       return false;
@@ -386,15 +406,19 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
   std::uint64_t last = 0;
   map.scan(0, [&](RecordKey key) {
     if (is_too_long()) return false;
-    if (std::exchange(last, key.position) != key.position && bytes > call.reply_budget)
-      return false;
+    const bool is_full =
+        std::exchange(last, key.position) != key.position && bytes > call.reply_budget;
+    // The work of a search that ends at a visible key would count the hidden keys before that one.
+    if (is_full && !search.hides_names()) return false;
     search.charge_for_checks(1, key.name);
-    if (!search.may_see(key.name) || !search.finds(key.name)) return true;
+    if (is_full || !search.may_see(key.name) || !search.finds(key.name)) return true;
     keys.add_values()->set_bulk(Bytes(key.name));
     bytes += key.name.size();
     return true;
   });
-  if (is_too_long()) call.meet(Limit::kSearchTooLong, reply);
+  if (!is_too_long()) return;
+  if (search.hides_names()) call.work = work_before + call.search_budget + 1;
+  call.meet(Limit::kSearchTooLong, reply);
 }
 
 // It chooses among several keys after a random position, because the first one alone would be as
@@ -411,9 +435,12 @@ void run_randomkey(const Keyspace& map, const Call& call, Value& reply) {
   std::uint64_t visited = 0;
   bool goes_on = true;
   const auto visit = [&](RecordKey key) {
-    goes_on = found.size() < kCandidates && ++visited <= kKeysOfFilteredScan &&
-              (span == 0 || key.position - start < span) && !search.has_checked_enough(key.name);
-    if (goes_on && search.may_see(key.name) && search.finds(key.name)) found.emplace_back(key.name);
+    const bool is_visible = search.may_see(key.name);
+    goes_on = found.size() < kCandidates &&
+              (search.hides_names() || ++visited <= kKeysOfFilteredScan) &&
+              (span == 0 || key.position - start < span) &&
+              !search.has_checked_enough(key.name, is_visible);
+    if (goes_on && is_visible && search.finds(key.name)) found.emplace_back(key.name);
     return goes_on;
   };
   map.scan(start, visit);
@@ -421,7 +448,8 @@ void run_randomkey(const Keyspace& map, const Call& call, Value& reply) {
   search.charge_for_checks(std::min(map.size(), kKeysOfFilteredScan), Bytes(kUsualKeyBytes, 0));
   if (search.hides_keys()) probe<"random key is drawn under a rule that hides keys">();
   if (!found.empty()) return reply.set_bulk(std::move(found[split_mix(random) % found.size()]));
-  if (goes_on) return set_null(reply);
+  // The reply must not tell whether a hidden key lies beyond the span.
+  if (goes_on && (span == 0 || !search.hides_names())) return set_null(reply);
   // A null would say that there is no key at all.
   set_error(reply,
             "ERR RANDOMKEY has found only expired or forbidden keys: try again, or use SCAN");

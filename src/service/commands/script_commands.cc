@@ -219,6 +219,22 @@ bool check_allowed(const Call& call, const Bytes& digest, Value& reply) {
   return false;
 }
 
+// SHA-1 has collisions. The history names the scripts of one request by their digests, so a digest
+// keeps its meaning until the request ends, even if it is not listed and the cache is flushed.
+bool check_only_source(const Call& call, const Bytes& digest, const Bytes& source, bool is_cached,
+                       Value& reply) {
+  const Setting& setting = call.setting;
+  if (setting.is_replay || !setting.rules.has(Feature::kPinnedScripts)) return true;
+  const auto earlier = setting.trace->sources.find(digest);
+  const bool is_second = (earlier != setting.trace->sources.end() && earlier->second != source) ||
+                         (!is_cached && setting.scripts->has_other_source(digest, source));
+  if (!is_second) return true;
+  probe<"second source of a digest refused">();
+  set_error(reply, "ERR this script is not allowed, because another script has its SHA-1 digest " +
+                       digest + ": an operator chooses one with `steward scripts --allow-file`");
+  return false;
+}
+
 bool check_key_count(const Command& command, Value& reply) {
   const auto count = parse_integer(command.args(2));
   if (!count) {
@@ -277,6 +293,7 @@ void load_script(const Call& call, Value& reply) {
   const Bytes& source = call.command.args(2);
   const Bytes digest = crypto::sha1_hex(source);
   if (!check_allowed(call, digest, reply)) return;
+  if (!check_only_source(call, digest, source, /*is_cached=*/false, reply)) return;
   const script::Outcome outcome =
       call.setting.scripts->interpreter().compile(call.setting.rules, source);
   call.work += outcome.work;
@@ -307,8 +324,12 @@ void run_eval(Keyspace& map, const Call& call, Value& reply) {
   if (!ScriptStore::is_digest(digest)) return set_error(reply, kNoScript);
   if (!check_key_count(call.command, reply) || !check_allowed(call, digest, reply)) return;
   if (map.unmoved_bytes() > 0) return call.meet(Limit::kStillMoving, reply);
+  if (!call.setting.is_replay) call.setting.scripts->begin_pinning(call.setting.rules);
   const auto source = is_named ? call.setting.scripts->find(digest) : given;
-  source ? run_source(map, call, digest, *source, reply) : set_error(reply, kNoScript);
+  if (!source) return set_error(reply, kNoScript);
+  if (check_only_source(call, digest, *source, is_named, reply)) {
+    run_source(map, call, digest, *source, reply);
+  }
 }
 
 // The history has to be executable without the cache of scripts.
@@ -321,6 +342,7 @@ void run_script(Keyspace& /*map*/, const Call& call, Value& reply) {
   const Command& command = call.command;
   const std::string name = lower_case(command.args(1));
   const int operands = command.args_size() - 2;
+  call.setting.scripts->begin_pinning(call.setting.rules);
   if (name == "flush") return flush_scripts(call, reply);
   if (name == "load" && operands == 1) return load_script(call, reply);
   if (name == "kill" && operands == 0) {

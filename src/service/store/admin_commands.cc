@@ -65,8 +65,9 @@ void AdminCommands::allow_scripts(const Bytes& encoded, ScriptStore& scripts) {
   if (!caller_.is_operator) return fail("NOPERM only operators decide about scripts");
   ScriptOrder order;
   if (!order.ParseFromString(encoded)) return fail(kMalformedRequest);
+  scripts.begin_pinning(caller_.version);
   if (order.has_allow() || order.has_deny()) {
-    if (const Status status = scripts.follow(order); !status) {
+    if (const Status status = scripts.follow(order, caller_.version); !status) {
       return fail("ERR " + status.error().message);
     }
     const ScriptPolicy now = scripts.policy();

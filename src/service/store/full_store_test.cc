@@ -1,5 +1,7 @@
 // Workers can drain a store that producers have filled.
 
+#include <fmt/core.h>
+
 #include <string>
 
 #include "service/request/request_limits.h"
@@ -22,6 +24,17 @@ class FullStore : public GuardedStoreTest {
     Request request = request_of_lines(lines);
     request.set_atomic(true);
     return !send("gateway", request).discarded();
+  }
+
+  // The sorted set "log" gets short members with the scores from 1 on, and then long ones.
+  void fill_log(Rules rules, int short_members, int long_members, std::size_t length = 5000) {
+    store_ = new_store(rules);
+    send("operator", allowing_all_scripts());
+    std::string line = "ZADD log";
+    for (int i = 1; i <= short_members; ++i) line += fmt::format(" {0} m{0}", i);
+    for (int i = 0; i < long_members; ++i) line += fmt::format(" 1e7 {:n>{}}", i, length);
+    ASSERT_EQ(call(line), std::to_string(short_members + long_members));
+    store_.set_memory_limit(store_.memory().used);
   }
 };
 
@@ -51,6 +64,67 @@ TEST_F(FullStore, RefusesProducers) {
             "OOM");
   EXPECT_FALSE(commits({"LTRIM jobs 1 -1", "RPUSH jobs " + Bytes(20, 'x')}));
   EXPECT_EQ(call("LLEN jobs"), "99");
+}
+
+constexpr const char* kCleanup = "ZREMRANGEBYSCORE log -inf 1e6";
+constexpr const char* kCleanupScript = "EVAL return_redis.call('zremrangebyrank','log',0,-4) 0";
+
+TEST_F(FullStore, TakesACleanupThatRebuildsTheNamesOfASortedSet) {
+  fill_log(Rules::newest(), 8000, 3);
+  const KvStore full = store_;
+  EXPECT_TRUE(commits({kCleanup}));
+  EXPECT_EQ(call("ZCARD log"), "3");
+  store_ = full;
+  EXPECT_EQ(call(kCleanupScript), "8000");
+  store_ = full;
+  EXPECT_EQ(call(kCleanup), "8000");
+  EXPECT_LE(store_.memory().used, store_.memory().limit);
+}
+
+TEST_F(FullStore, RefusesThatCleanupAtVersion9) {
+  fill_log(Rules(9), 8000, 3);
+  EXPECT_FALSE(commits({kCleanup}));
+  EXPECT_EQ(call(kCleanupScript), "OOM");
+}
+
+TEST_F(FullStore, ACleanupMakesNoRoomThatItHasNotFreed) {
+  fill_log(Rules::newest(), 8000, 3);
+  EXPECT_FALSE(commits({kCleanup, "SET junk " + Bytes(15'000, 'x')}));
+  EXPECT_EQ(call("ZCARD log"), "8003");
+}
+
+// The cleanup leaves too much to rebuild, so the removal of one more member does that.
+TEST_F(FullStore, TakesAnyRemovalThatRebuildsTheNamesEvenBeyondAllReserves) {
+  for (const Rules version : {Rules(9), Rules::newest()}) {
+    fill_log(version, 8000, 4);
+    store_.set_memory_limit(0);
+    call(kCleanup);
+    for (int i = 0; i < 20; ++i) call("RPUSH results " + Bytes(500'000, 'x'));
+    store_.set_memory_limit(1);
+    const KvStore full = store_;
+    for (const std::string& removal :
+         Lines{"ZPOPMAX log", "ZMPOP 1 log MIN", "BZPOPMIN log 0", "ZREMRANGEBYRANK log 0 0",
+               fmt::format("ZREM log {:n>5000}", 0)}) {
+      store_ = full;
+      EXPECT_EQ(commits({removal}), version.has(Feature::kUnchargedRebuilds))
+          << removal.substr(0, 20);
+    }
+  }
+}
+
+TEST_F(FullStore, TakesTheRemovalOfAnyRangeOrKey) {
+  fill_log(Rules::newest(), 300, 12, 1300);
+  store_.set_memory_limit(0);
+  call("EVAL for_i=1,300_do_redis.call('rpush','jobs',i)_redis.call('hset','h',i,i)_end 0");
+  store_.set_memory_limit(1);
+  const KvStore full = store_;
+  for (int i = 0; i < 300; i += 7) {
+    for (const char* removal : {"LTRIM jobs {} -1", "LTRIM jobs 0 {}", "LREM jobs 0 {}",
+                                "ZREMRANGEBYRANK log 0 {}", "HDEL h {}", "DEL log jobs h {}"}) {
+      store_ = full;
+      EXPECT_TRUE(commits({fmt::format(fmt::runtime(removal), i)})) << removal << i;
+    }
+  }
 }
 
 TEST_F(FullStore, BoundsEachReserve) {

@@ -1,6 +1,7 @@
 #include "service/store/kv_store.h"
 
 #include <algorithm>
+#include <type_traits>
 
 #include "common/byte_reader.h"
 #include "common/check.h"
@@ -32,6 +33,11 @@ Bytes only_error(std::string_view message) {
   Response response;
   set_error(*response.add_values(), message);
   return response.SerializeAsString();
+}
+
+Permit permit_in(const ScriptContext& context) {
+  return {context.has_client() ? &context.client() : nullptr,
+          context.has_user() ? &context.user() : nullptr};
 }
 
 // Every sender that knows of permissions sets one of these fields in a request with commands.
@@ -116,8 +122,7 @@ Bytes KvStore::replay(const ParsedRequest& parsed, Rules rules) {
   }
   ScriptContext context;
   if (rules.has(Feature::kPermissions) && context.ParseFromString(request.script_context())) {
-    setting.permit = Permit(context.has_client() ? &context.client() : nullptr,
-                            context.has_user() ? &context.user() : nullptr);
+    setting.permit = permit_in(context);
     if (rules.has(Feature::kCompleteSearches) && context.demands_complete_searches()) {
       setting.permit.demand_complete_searches();
     }
@@ -309,7 +314,7 @@ std::string KvStore::settings() const {
   const ScriptPolicy policy = parts_.scripts.policy();
   if (policy.all()) return words + " all";
   if (policy.digests().empty()) return words + " none";
-  for (const Bytes& digest : policy.digests()) words += " " + digest;
+  for (const Bytes& entry : policy.digests()) words += " " + ListedScript::decode(entry).digest;
   return words;
 }
 
@@ -321,7 +326,7 @@ Result<RulesOf> KvStore::settle_rules(const std::map<PageKey, Bytes>& snapshot,
   if (!theirs.load(snapshot)) {
     return bad_input("its access rules are unreadable, so it must be of another service");
   }
-  return parts_.access.settle_restore(theirs, choice);
+  return parts_.access.settle_restore(theirs, choice, rules_);
 }
 
 Bytes KvStore::lasting_state() const {
@@ -332,7 +337,15 @@ Bytes KvStore::lasting_state() const {
 
 void KvStore::continue_after_restore(BytesView lasting, RulesOf kept) {
   ByteReader reader(lasting);
-  for_each_part([&](auto& part) { part.continue_after_restore(reader.framed(), kept); }, parts_);
+  const auto go_on = [&]<class Part>(Part& part) {
+    const BytesView own = reader.framed();
+    part.continue_after_restore(own, kept);
+    if constexpr (std::is_same_v<Part, RuleTable>) {
+      RuleTable before;
+      if (rules_.has(Feature::kExplicitRules) && before.load_page(own)) part.keep_limits_of(before);
+    }
+  };
+  for_each_part(go_on, parts_);
   STEWARD_CHECK(reader.at_end());
 }
 
@@ -385,6 +398,10 @@ bool KvStore::fits_version(const Pages& pages) const {
   if (has_had_collections && rules_.has(Feature::kRecords) && !rules_.has(Feature::kCollections))
     return false;
   if (keys().work_factor() > 1 && !rules_.has(Feature::kRaisedWorkBudgets)) return false;
+  if (parts_.scripts.has_pins() && rules_.has(Feature::kRecords) &&
+      !rules_.has(Feature::kPinnedScripts)) {
+    return false;
+  }
   return std::all_of(pages.lower_bound(kAccessPage), pages.end(), [this](const auto& entry) {
     if (rules_.has(Feature::kPermissions)) return entry.first < Broker::kEndOfPages;
     const std::optional<BytesView> page = entry.second;

@@ -108,7 +108,7 @@ Bytes error_of(BytesView source, int n, Rules rules) {
   scripts.use_records(Records::in_memory());
   ScriptOrder order;
   order.mutable_allow()->set_all(true);
-  EXPECT_TRUE(scripts.follow(order));
+  EXPECT_TRUE(scripts.follow(order, Rules::newest()));
   Keyspace keys(HashKey{});
   keys.use_records(Records::in_memory());
   const int stored = source.find("cache:") == BytesView::npos ? 0 : n;

@@ -171,7 +171,7 @@ TEST_P(RestoreTest, AccessRulesThatAreEditedMeanwhileVoidTheChoice) {
   EXPECT_THAT(restore_all(new_, steps).error(), ::testing::HasSubstr("edited"));
   EXPECT_EQ(users_of(new_), "default;");
   EXPECT_EQ(restore_all(new_, choosing(steps_, RulesOf::kSnapshot, 1)).error(), "");
-  EXPECT_EQ(users_of(new_), "");
+  EXPECT_EQ(users_of(new_), "default;");  // Without its rule, that user would have all rights.
   EXPECT_EQ(new_.execution.service().built_in().signal(wire::Signal::kPermissions),
             2U);  // Gateways notice.
 }
