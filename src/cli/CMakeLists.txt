@@ -29,6 +29,7 @@ add_library(steward_verbs OBJECT
   status/server_lists.cc status/slowness.cc status/status.cc status/status_table.cc
   status/stored.cc status/stuck_status.cc
   acl/acl_file.cc acl/file_passwords.cc acl/load_order.cc acl/redis_commands.cc
+  acl/password_receipts.cc
   acl/acl.cc acl/rule_report.cc acl/typed_rule.cc client/own_rule.cc graph/user_marks.cc
   cluster/command_file.cc cluster/key_copier.cc cluster/value_reader.cc cluster/notifications.cc
   cluster/lead.cc cluster/lead_target.cc

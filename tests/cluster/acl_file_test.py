@@ -6,6 +6,7 @@ import random
 import subprocess
 import unittest
 from contextlib import ExitStack
+from unittest import mock
 
 from acl_command_test import REFUSED, CommandCase
 from cluster_case import PATIENCE_S, Redis, ReplyError, wait_for
@@ -112,6 +113,36 @@ class Loading(FileCase):
         self.write(text).chmod(0o644)
         self.assertIn("chmod 600", self.steward("acl load", "users.acl"))
 
+    def test_words_of_other_releases(self):
+        self.load("user ann on nopass ~* +@read")
+        omitted = "+host: -@array +@json -JSON.GET +_ft.debug resetdbs db=1 db=0,2"
+        self.assertIn("with 0 changes", self.load(f"user ann on nopass ~* +@read {omitted}"))
+        self.assertIn("-@all +@read\n", self.steward("acl set", f"--user ann -- {omitted}"))
+        self.assertIn("database 0", self.steward("acl set", "--user ann db=1", code=REFUSED))
+        kept = "+post -stralgo -vadd -hotkeys -hotkeys|get -trimslots -increx -xnack -arset"
+        self.assertIn(kept, self.load(f"user ann on nopass ~* +@read {kept}"))
+
+    def test_receipts_spare_the_hashing_of_unchanged_passwords_only(self):
+        cache = self.directory / "cache"
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=str(cache)))
+        text = "".join(f"user u{n} on +get ~* >sesame{n} >a >b >c\n" for n in range(16))
+        self.load(text)
+        [file] = cache.glob("steward/*")
+        self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+        receipts = file.read_text().splitlines()
+        for line in receipts[1:]:
+            self.assertRegex(line, r"^(\$argon2id\$v=19\$m=19456,t=2,p=1\$.*)?$")
+
+        # A receipt that is not confirmed is made again, with another salt.
+        self.assertIn("with 0 changes", self.load("\n".join(reversed(text.splitlines()))))
+        self.assertEqual(file.read_text().splitlines(), receipts)
+        self.steward("acl set", "--user u1 resetpass >other")
+        said = self.load(text.replace(">sesame2 ", ">sesame "))
+        self.assertRegex(said, "changed user u1 .*\nchanged user u2 .*\n.* 2 changes")
+        self.assertIn(len(set(file.read_text().splitlines()) - set(receipts)), (1, 2))
+        self.assertIsNone(self.log_in("u2").command("GET", "none"))
+        self.command("AUTH", "u1", "sesame1")
+
     def test_one_wrong_line_changes_nothing(self):
         self.load("user old on")
         before = self.rules()
@@ -126,8 +157,10 @@ class Loading(FileCase):
                             ("user bob +@all -select|1", "no such command"),
                             ("user bob +@all -flushal", "no such command"),
                             ("user bob +@all -memory|usag", "no such command"),
-                            ("user bob +@all -@json", "no such category"),
-                            ("user bob db=1", "not a word"),
+                            ("user bob +@all -@jsno", "no such category"),
+                            ("user bob db=0 db=1,10", "forbids database 0"),
+                            ("user bob resetdbs", "forbids database 0"),
+                            ("user bob db=0,", "not a word"),
                             ("user bob ~* ~a", "all keys already"),
                             ("user bob ~[a-\u00e9]", "range"),
                             ("user bob ~*" + "a" * 200, "follow a star"),

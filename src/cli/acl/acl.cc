@@ -7,6 +7,7 @@
 
 #include "cli/acl/acl_file.h"
 #include "cli/acl/load_order.h"
+#include "cli/acl/password_receipts.h"
 #include "cli/acl/rule_report.h"
 #include "cli/acl/typed_rule.h"
 #include "cli/client/store_order.h"
@@ -47,9 +48,12 @@ constexpr const char* kAclSetHelp =
 
 constexpr const char* kAclDeleteHelp =
     "Delete a user, or the rule of a client key.\n"
-    "A deleted user can do nothing more. A key without a rule is no longer limited,\n"
-    "and neither is the user `default`. To lock a key out, use `steward client\n"
-    "disable`.";
+    "A deleted user can do nothing more. A key without a rule has all rights, and so\n"
+    "has the user `default`, so their rules can be deleted only if they already allow\n"
+    "everything. Say instead which rights they shall have, either none or all:\n"
+    "  steward acl set --key gateway-east reset\n"
+    "  steward acl set --key gateway-east reset allkeys allchannels allcommands\n"
+    "To lock a key out, use `steward client disable`.";
 
 constexpr const char* kAclLoadHelp =
     "Replace all users by those of an ACL file.\n"
@@ -176,13 +180,15 @@ Status run_acl_load(const AclFlags& flags) {
   if (!own) return own.error();
   const auto before = submit_rules_order(flags, {});
   if (!before) return before.error();
-  const auto load = prepare_load(*file, *before);
+  PasswordReceipts receipts((*own)->chain.epochs().front()->keys->cluster_id());
+  const auto load = prepare_load(*file, *before, receipts);
   if (!load) return load.error();
   if (load->changes_rules && !flags.dry_run) {
     const auto after = submit_rules_order(flags, load->order);
     if (!after) return after.error();
     if (Status done = check_load(*load, *after); !done) return done;
   }
+  if (!flags.dry_run) receipts.save(*file, kv::RuleTable(load->after));
   const std::size_t changes = report_load(*before, load->after, (*own)->keys());
   fmt::print("{} {} {} change{}\n", flags.file,
              flags.dry_run ? "is not loaded, but would make" : "is loaded, with", changes,

@@ -89,13 +89,13 @@ Status apply_file_word(FileRule& line, BytesView word, bool is_saved) {
     return bad_input(
         "Steward does not support selectors: remove this one, or give its rights to another user");
   }
+  if (is_omitted_word(word)) return {};
   const bool is_exempt = is_saved && is_legacy_command_word(word);
   if (Status known = check_command_word(word); !known) {
     if (!is_exempt) return known;
     process::remark("warning: a word of the file has no effect: {}\n", known.error().message);
   }
   const std::string lower = kv::lower_case(word);
-  if (lower == "alldbs") return {};  // Valkey writes this for a user who may use every database.
   if (kv::has_word("nopass resetpass reset", lower)) line.passwords = {};
   return kv::apply_word(line.rule, word, line.of_client);
 }
@@ -114,6 +114,9 @@ Result<FileRule> parse_acl_line(BytesView text, bool is_saved) {
     if (const Status applied = apply_file_word(line, words[i], is_saved); !applied) {
       return mistake_in_word(words[i], i - 1, applied.error());
     }
+  }
+  if (Status usable = check_databases({words.begin() + 2, words.end()}); !usable) {
+    return usable.error();
   }
   if (std::cmp_greater(line.passwords.size(), kv::kMaxPasswords)) {
     return bad_input("a user has at most 4 passwords");

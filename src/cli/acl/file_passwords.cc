@@ -57,4 +57,13 @@ Result<std::vector<Bytes>> FilePasswords::hashes(const kv::AccessRule& before) c
   return hashes;
 }
 
+Bytes FilePasswords::identity() const {
+  Bytes identity;
+  for (const Bytes& hash : saved_) append_framed(identity, "$" + hash);
+  for (const Password& password : of_redis_) {
+    append_framed(identity, (password.text ? ">" : "#") + password.digest.str());
+  }
+  return identity;
+}
+
 }  // namespace steward::cli

@@ -17,10 +17,15 @@ class FilePasswords {
   // The word begins with one of the characters "><#!".
   Status apply(BytesView word);
   std::size_t size() const { return saved_.size() + of_redis_.size(); }
+  std::size_t count_to_hash() const { return of_redis_.size(); }
 
   // Returns the hashes for the servers. A password that `before` has already keeps its hash, so
   // that its logins stay valid.
   Result<std::vector<Bytes>> hashes(const kv::AccessRule& before) const;
+
+  // Two lines have the same one only if they give the same passwords in the same way. Guesses
+  // against it are cheap, so it must stay in memory.
+  Bytes identity() const;
 
  private:
   // Redis identifies a password by its digest, whichever way a word gives it.

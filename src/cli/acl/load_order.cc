@@ -1,7 +1,11 @@
 #include "cli/acl/load_order.h"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
+#include <future>
+#include <optional>
+#include <thread>
 
 #include "cli/acl/redis_commands.h"
 #include "process/output.h"
@@ -50,6 +54,42 @@ FileRule in_present_words(FileRule line, const kv::RuleTable& table) {
   return line;
 }
 
+using Hashes = Result<std::vector<Bytes>>;
+
+// Returns the hashes for each line. Those of a client key are empty.
+std::vector<std::optional<Hashes>> hash_passwords(const std::vector<FileRule>& file,
+                                                  const kv::RuleTable& old,
+                                                  PasswordReceipts& receipts) {
+  constexpr unsigned kMostThreads = 8;  // Each takes 19 MiB.
+  const std::vector<bool> is_unchanged = receipts.find_unchanged(file, old);
+  std::vector<std::optional<Hashes>> hashes(file.size());
+  std::atomic<std::size_t> next = 0;
+  const auto hash_next = [&] {
+    const std::size_t i = next++;
+    if (i >= file.size()) return false;
+    const kv::AccessRule& before = present_rule_of(file[i], old);
+    hashes[i] = is_unchanged[i] ? Hashes({before.passwords().begin(), before.passwords().end()})
+                                : file[i].passwords.hashes(before);
+    return true;
+  };
+  // A helper that gets no thread is deferred, and then finds nothing left to do.
+  std::vector<std::future<void>> helpers;
+  for (unsigned i = 1; i < std::min(std::thread::hardware_concurrency(), kMostThreads); ++i) {
+    helpers.push_back(std::async(std::launch::async | std::launch::deferred, [&hash_next] {
+      while (hash_next()) continue;
+    }));
+  }
+  for (auto shown_at = std::chrono::steady_clock::now(); hash_next();) {
+    const auto now = std::chrono::steady_clock::now();
+    if (now < shown_at + std::chrono::seconds(2)) continue;
+    process::remark("hashing passwords: {} of {} rules are done\n",
+                    std::min(next.load(), file.size()), file.size());
+    shown_at = now;
+  }
+  for (std::future<void>& helper : helpers) helper.get();
+  return hashes;
+}
+
 // Servers do not answer an update that is too large.
 Status check_room_in_update(const kv::RulesOrder& order) {
   constexpr std::size_t kEnvelopeBytes = 16 << 10;
@@ -62,24 +102,20 @@ Status check_room_in_update(const kv::RulesOrder& order) {
 
 }  // namespace
 
-Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet before) {
+Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet before,
+                               PasswordReceipts& receipts) {
   if (Status fits = check_room_for_hashes(file); !fits) return fits.error();
   before.clear_own();  // It repeats the rule of the operator's key.
   const kv::RuleTable old(before);
   kv::RuleTable::ByName omitted = old.users();
   LoadOrder load;
   load.order.set_replaces_users(true);
-  auto shown_at = std::chrono::steady_clock::now();
+  const auto hashes_of_lines = hash_passwords(file, old, receipts);
   for (std::size_t done = 0; done < file.size(); ++done) {
-    if (const auto now = std::chrono::steady_clock::now();
-        now > shown_at + std::chrono::seconds(2)) {
-      process::remark("hashing passwords: {} of {} rules are done\n", done, file.size());
-      shown_at = now;
-    }
     const FileRule line = in_present_words(file[done], old);
     kv::RuleEdit& edit = *load.order.add_edits() = edit_of_line(line);
     if (line.of_client) continue;
-    const auto hashes = line.passwords.hashes(omitted[line.name]);
+    const Hashes& hashes = hashes_of_lines[done].value();
     if (!hashes) return hashes.error();
     for (const Bytes& hash : *hashes) edit.add_words("#" + hash);
     omitted.erase(line.name);

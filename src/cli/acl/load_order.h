@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/acl/acl_file.h"
+#include "cli/acl/password_receipts.h"
 
 namespace steward::cli {
 
@@ -14,8 +15,10 @@ struct LoadOrder {
   bool changes_rules = false;
 };
 
-// It hashes each password, and shows its progress on standard error if that takes long.
-Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet before);
+// It hashes each password for which there is no receipt, on several threads, and shows its progress
+// on standard error if that takes long.
+Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet before,
+                               PasswordReceipts& receipts);
 
 // Fails unless the servers' answer shows that the order has had its full effect.
 Status check_load(const LoadOrder& load, const kv::RuleSet& answer);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,7 +21,29 @@ constexpr std::string_view kFurtherRedisCommands =
     "commandlog delex digest hexpire hexpireat hexpiretime hgetdel hgetex hpersist hpexpire "
     "hpexpireat hpexpiretime hpttl hsetex httl memory|doctor memory|help memory|malloc-stats "
     "memory|purge memory|stats msetex pfdebug pfselftest pubsub|shardchannels pubsub|shardnumsub "
-    "restore-asking script|debug script|help script|show waitaof xackdel xdelex";
+    "restore-asking script|debug script|help script|show waitaof xackdel xdelex "
+    // Redis 6.2 has these two, and Redis 8.8 the rest.
+    "post stralgo "
+    "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget "
+    "armset arnext arop arring arscan arseek arset hotkeys increx trimslots vadd vcard vdim vemb "
+    "vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xcfgset xidmprecord "
+    "xnack";
+
+// Redis 8 has the category @array. The rest is of the modules that its packages include, whose
+// commands are like "json.get".
+constexpr std::string_view kAbsentCategories =
+    "@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk";
+constexpr std::string_view kModulePrefixes =
+    "_ft bf cf cms ft json search tdigest timeseries topk ts";
+
+// Returns the numbers of a word such as "db=0,2", each between commas.
+std::optional<std::string> databases_in(const std::string& lower) {
+  if (!lower.starts_with("db=")) return std::nullopt;
+  const std::string list = "," + lower.substr(3) + ",";
+  const bool is_sound = list.find_first_not_of("0123456789,") == std::string::npos &&
+                        list.find(",,") == std::string::npos;
+  return is_sound ? std::optional(list) : std::nullopt;
+}
 
 bool is_absent_command(std::string_view name) {
   return kv::is_unsupported(name) || kv::has_word(kFurtherRedisCommands, name);
@@ -87,6 +110,30 @@ Status check_command_word(BytesView word) {
     message += ". A first argument can be allowed only for SELECT, as in +select|0";
   }
   return bad_input(message);
+}
+
+bool is_omitted_word(BytesView word) {
+  const std::string lower = kv::lower_case(word);
+  if (kv::has_word("alldbs resetdbs", lower) || databases_in(lower)) return true;
+  if (word.find_first_of("+-") != 0) return false;
+  const std::string name = lower.substr(1);
+  const std::size_t dot = name.find('.');
+  return name == "host:" || kv::has_word(kAbsentCategories, name) ||
+         (dot != std::string::npos && kv::has_word(kModulePrefixes, name.substr(0, dot)));
+}
+
+// As in Valkey, each of these words replaces the earlier ones.
+Status check_databases(const std::vector<BytesView>& words) {
+  bool has_first = true;
+  for (const BytesView word : words) {
+    const std::string lower = kv::lower_case(word);
+    if (kv::has_word("alldbs reset resetdbs", lower)) has_first = lower != "resetdbs";
+    if (const auto list = databases_in(lower)) has_first = list->find(",0,") != std::string::npos;
+  }
+  if (has_first) return {};
+  return bad_input(
+      "db= or resetdbs forbids database 0, which is the only one that Steward has. Write db=0 to "
+      "let this user in, and confine it with patterns of keys, such as ~shop:*");
 }
 
 bool is_legacy_command_word(BytesView word) {

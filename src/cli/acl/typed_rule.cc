@@ -86,10 +86,12 @@ Result<std::string> read_user_password(const std::string& path) {
 
 Result<std::vector<std::string>> words_for_servers(const std::vector<std::string>& typed,
                                                    const kv::AccessRule& before, bool of_client) {
+  if (Status usable = check_databases({typed.begin(), typed.end()}); !usable) return usable.error();
   kv::AccessRule now = before;
   std::vector<std::string> words;
   for (std::size_t i = 0; i < typed.size(); ++i) {
     const std::string& one = typed[i];
+    if (is_omitted_word(one)) continue;
     // A user can have both an ordinary and an imported hash of the password that is removed.
     for (bool is_due = true; is_due;) {
       const auto word = word_for_servers(one, before, now);
