@@ -91,7 +91,7 @@ Bytes NaiveAccount::run_in_store(const Author& author, BytesView payload) {
   Bytes result = store_->apply_from(author, payload);
   if (collections_ != nullptr) collections_->executed(payload, result, *store_);
   if (model_ == nullptr) return result;
-  model_->executed(author.client, payload, result, store_->time());
+  model_->executed(author.client, payload, result, store_->time(), store_->rules());
   model_->log_ends_at(store_->signal(wire::Signal::kMessages));
   return result;
 }

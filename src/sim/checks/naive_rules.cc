@@ -15,7 +15,7 @@ bool rule_grants(const std::set<Bytes>& rule, BytesView sign, BytesView name) {
 bool rule_allows(const std::set<Bytes>& rule, const CommandWords& command) {
   const Bytes& name = command[0];
   if (rule.contains("-" + name)) return false;
-  if (name.starts_with("EVAL") || name == "RANDOMKEY") return true;
+  if (name.starts_with("EVAL") || name == "RANDOMKEY" || name == "KEYS") return true;
   const Bytes& object = command[name == "MEMORY" ? 2 : 1];
   if (name == "NOTIFYEVENTS") return rule.contains("~*");
   if (name == "PUBLISH" && object.starts_with("__key") && !rule.contains("~*")) return false;
@@ -43,6 +43,14 @@ void NaiveRules::follow(const kv::RulesOrder& order) {
     rules.erase(edit.name());
     if (!edit.removes()) rules[edit.name()].insert(edit.words().begin(), edit.words().end());
   }
+}
+
+bool NaiveRules::limits_key(const Bytes& name) const {
+  if (!clients_.contains(name)) return false;
+  const Rule& rule = clients_.at(name);
+  const auto forbids = [](const Bytes& word) { return word.starts_with('-'); };
+  return !rule.contains("+@all") || !rule.contains("~*") || !rule.contains("&*") ||
+         std::ranges::any_of(rule, forbids);
 }
 
 bool NaiveRules::both(const Asker& asker, const std::function<bool(const Rule&)>& agrees) const {

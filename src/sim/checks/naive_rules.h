@@ -26,6 +26,8 @@ struct Asker {
 class NaiveRules {
  public:
   void follow(const kv::RulesOrder& order);  // Each edit begins with "reset", or removes a rule.
+  void drop_users() { users_.clear(); }
+  bool limits_key(const Bytes& name) const;
   bool empty() const { return clients_.empty() && users_.empty(); }
 
   bool allows(const Asker& asker, const CommandWords& command) const;

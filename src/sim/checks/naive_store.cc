@@ -60,15 +60,15 @@ Asker NaiveStore::asker_of(BytesView client, const Bytes& login) const {
   return {keys_.client_name(static_cast<std::size_t>(index)), decoded_as<kv::Login>(login)};
 }
 
-void NaiveStore::executed(BytesView client, BytesView payload, const Bytes& result, UnixMs now) {
+void NaiveStore::executed(BytesView client, BytesView payload, const Bytes& result, UnixMs now,
+                          Rules version) {
   kv::Request request;
   if (!request.ParseFromString(Bytes(payload))) return;
   const auto response = decoded_as<kv::Response>(result);
   const Asker asker = asker_of(client, request.login());
-  if (response.has_rules()) {
-    versions_.push_back(versions_.back());
-    versions_.back().follow(decoded_as<kv::RulesOrder>(request.rules_order()));
-  }
+  if (response.has_rules())
+    follow_rules(decoded_as<kv::RulesOrder>(request.rules_order()), version);
+  check_listed_script(request, response);
   if (response.has_messages()) {
     const auto order = decoded_as<kv::MessagesRequest>(request.messages());
     if (order.log_bytes() != 0) log_bytes_ = order.log_bytes();
@@ -90,6 +90,46 @@ void NaiveStore::executed(BytesView client, BytesView payload, const Bytes& resu
     if (request.atomic() && is_refusal_by_rule(response.values(i).error())) {
       violation("permissions: a refusal has not undone its transaction");
     }
+  }
+}
+
+void NaiveStore::follow_rules(const kv::RulesOrder& order, Rules version) {
+  for (const kv::RuleEdit& edit : order.edits()) {
+    if (edit.removes() && edit.of_client() && version.has(Feature::kExplicitRules) &&
+        versions_.back().limits_key(edit.name())) {
+      violation("permissions: deleting its rule grants everything to " + edit.name());
+    }
+  }
+  versions_.push_back(versions_.back());
+  versions_.back().follow(order);
+}
+
+// Every key that has a rule before a restore is limited by it.
+void NaiveStore::drop_rules(Rules version) {
+  versions_.push_back(version.has(Feature::kExplicitRules) ? versions_.back() : NaiveRules());
+  versions_.back().drop_users();
+}
+
+void NaiveStore::check_listed_script(const kv::Request& request, const kv::Response& response) {
+  has_listed_scripts_ |= !response.scripts().digests().empty();
+  if (!has_listed_scripts_) return;
+  for (int i = 0; i < std::min(request.commands_size(), response.values_size()); ++i) {
+    const auto& words = request.commands(i).args();
+    const kv::Value& reply = response.values(i);
+    if (std::ranges::count(words, kSecondScript) > 0 && !reply.has_error()) {
+      violation("scripts: a digest admits another source than its pin");
+    }
+    if (std::ranges::count(words, kFirstScript) > 0 &&
+        reply.error().starts_with("ERR this script is not allowed")) {
+      violation("scripts: a digest refuses its first source");
+    }
+  }
+}
+
+void NaiveStore::check_found_key(const Asker& asker, const Bytes& key, const std::string& what) {
+  const bool is_missing = key.starts_with('@') && perform({"TOUCH", key}) == "0";
+  if (is_missing || !versions_.back().lets_read(asker, key)) {
+    violation("permissions: " + what + " returns the forbidden or missing key " + key);
   }
 }
 
@@ -145,11 +185,9 @@ void NaiveStore::check_command(const Asker& asker, const kv::Command& command,
   }
   if (reply.has_error()) return;
   Bytes actual = reply.bulk();
-  if (command.args(0) == "RANDOMKEY") {
-    const bool is_missing = actual.starts_with('@') && perform({"TOUCH", actual}) == "0";
-    if (reply.has_bulk() && (is_missing || !versions_.back().lets_read(asker, actual))) {
-      violation("permissions: " + what + " returns the forbidden or missing key " + actual);
-    }
+  if (command.args(0) == "RANDOMKEY" || command.args(0) == "KEYS") {
+    if (reply.has_bulk()) check_found_key(asker, actual, what);
+    for (const kv::Value& key : reply.array().values()) check_found_key(asker, key.bulk(), what);
     return;
   }
   const std::vector<CommandWords> steps = steps_in(command);

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/features.h"
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "service/request/kv.pb.h"
@@ -30,6 +31,11 @@ class NaiveStore {
   static constexpr const char* kScript =
       "local r for _,c in ipairs(ARGV) do if c=='EXCEED' then string.rep('x',2^30) end local w={} "
       "for x in string.gmatch(c,'%S+') do w[#w+1]=x end r=redis.pcall(unpack(w)) end return r";
+
+  // Operators list both. They pin the digest of the second to the source of the first, as if the
+  // two had one digest.
+  static constexpr const char* kFirstScript = "return 'first'";
+  static constexpr const char* kSecondScript = "return 'second'";
 
   struct Event {
     kv::Message::Kind kind = kv::Message::PUBLISHED;
@@ -49,12 +55,13 @@ class NaiveStore {
       : keys_(keys), violation_(std::move(violation)) {}
 
   // The checker's own store calls these four. `client` is a public key, and `now` is agreed time.
-  void executed(BytesView client, BytesView payload, const Bytes& result, UnixMs now);
+  void executed(BytesView client, BytesView payload, const Bytes& result, UnixMs now,
+                Rules version);
   void expired(const Bytes& key, UnixMs now);
   void log_ends_at(std::uint64_t position) { log_end_ = position; }
   kv::Request permitted_part(BytesView client, const kv::Request& request) const;
 
-  void drop_rules() { versions_.emplace_back(); }  // A restore has replaced them by none.
+  void drop_rules(Rules version);  // A restore has chosen a snapshot that has none.
 
   void violation(const std::string& what) const { violation_(what); }
   const std::vector<Event>& events() const { return events_; }
@@ -74,6 +81,9 @@ class NaiveStore {
   };
 
   Asker asker_of(BytesView client, const Bytes& login) const;
+  void follow_rules(const kv::RulesOrder& order, Rules version);
+  void check_listed_script(const kv::Request& request, const kv::Response& response);
+  void check_found_key(const Asker& asker, const Bytes& key, const std::string& what);
   void check_registration(Asker asker, const kv::Registration& registration,
                           const kv::Registered& answer);
   bool allows_whole(const Asker& asker, const kv::Command& command) const;
@@ -88,6 +98,7 @@ class NaiveStore {
   std::function<void(std::string)> violation_;
   std::vector<NaiveRules> versions_{1};
   std::map<Bytes, Entry> entries_;
+  bool has_listed_scripts_ = false;
   Bytes classes_;  // of notifications
   std::vector<Event> events_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, Moment> registrations_;

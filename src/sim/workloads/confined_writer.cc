@@ -5,6 +5,7 @@
 
 #include "crypto/password_hash.h"
 #include "service/access/access_rule.h"
+#include "service/commands/script_store.h"
 #include "service/exchange/exchange.h"
 #include "service/messages/message_log.h"
 
@@ -58,11 +59,33 @@ bool can_inspect(const MessageSite& site) {
   return site.env.checker.rules().has(Feature::kInspectionCommands);
 }
 
-kv::Request draw_randomkey(Random& random) {
+kv::Request draw_search(Random& random) {
   kv::Request request;
   request.set_login(draw_login(random).SerializeAsString());
   request.set_client_time_ms(random.below(1'000'000));  // It varies the choice.
-  append_words({"RANDOMKEY"}, request);
+  const bool is_random = request.client_time_ms() % 3 != 0;
+  append_words(is_random ? CommandWords{"RANDOMKEY"} : CommandWords{"KEYS", "@*"}, request);
+  return request;
+}
+
+// It lists two scripts, or uses them.
+kv::Request draw_listed_scripts(Random& random) {
+  kv::Request request;
+  if (random.below(3) == 0) {
+    const auto first = kv::ListedScript::of_source(NaiveStore::kFirstScript);
+    const auto second = kv::ListedScript::of_source(NaiveStore::kSecondScript);
+    kv::ScriptOrder order;
+    order.mutable_allow()->add_digests(first.digest);
+    order.mutable_allow()->add_digests(kv::ListedScript{second.digest, first.pin}.encode());
+    request.set_script_order(order.SerializeAsString());
+    return request;
+  }
+  for (const char* source : {NaiveStore::kFirstScript, NaiveStore::kSecondScript}) {
+    const bool runs = random.below(2) == 0;
+    append_words(runs ? CommandWords{"EVAL", source, "0"} : CommandWords{"SCRIPT", "LOAD", source},
+                 request);
+  }
+  if (random.below(2) == 0) append_words({"SCRIPT", "FLUSH"}, request);
   return request;
 }
 
@@ -122,8 +145,11 @@ void ConfinedWriter::act() {
   }
   if (choice == 3 && can_inspect(site_) && random_.below(2) == 0) {
     // It is not tracked, because the model of the graph knows no reads of all keys.
-    return site_.clients.order(draw_randomkey(random_).SerializeAsString(),
-                               [this](const client::Completion& /*done*/) { pause(); });
+    return order_untracked(draw_search(random_));
+  }
+  if (choice == 4 && site_.env.checker.rules().has(Feature::kPinnedScripts) &&
+      random_.below(2) == 0) {
+    return order_untracked(draw_listed_scripts(random_));
   }
   submit(choice == 1 ? draw_rule_change() : draw_commands());
 }
@@ -205,6 +231,10 @@ void ConfinedWriter::search_as_old_sender() {
   kv::Request request;
   append_words({"SCAN", "0", "MATCH", any_word(random_, {"@*", "@a*", "@b*"}), "COUNT", "1"},
                request);
+  order_untracked(request);
+}
+
+void ConfinedWriter::order_untracked(const kv::Request& request) {
   site_.clients.order(request.SerializeAsString(),
                       [this](const client::Completion& /*done*/) { pause(); });
 }

@@ -41,6 +41,7 @@ class ConfinedWriter {
   kv::Request draw_commands();
   kv::Request draw_rule_change();
   void submit(const kv::Request& request);
+  void order_untracked(const kv::Request& request);
   void read();
   void search_as_old_sender();
 

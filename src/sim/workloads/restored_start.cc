@@ -136,12 +136,14 @@ void RestoredStart::add_earlier_use(Random& random,
   if (sometimes()) add_step(cancel);
 }
 
-// The cluster gets a user, and must then refuse a choice that was made under other rules.
+// The cluster gets a user and a confined key, and must then refuse a choice that was made under
+// other rules.
 void RestoredStart::add_rules_to_choose(bool takes_snapshots) {
   kv::RulesOrder order;
   kv::RuleEdit& edit = *order.add_edits();
   edit.set_name("earlier");
   edit.add_words("reset");
+  (*order.add_edits() = edit).set_of_client(true);
   kv::Request request;
   request.set_rules_order(order.SerializeAsString());
   add_update(request.SerializeAsString());
