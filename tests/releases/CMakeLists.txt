@@ -10,10 +10,10 @@ function(fixture_test name class release kind)
     TIMEOUT 300
     ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FIXTURE=${release}-${kind}")
   set_property(TEST releases.${name}_${release}_${kind} APPEND PROPERTY
-    ENVIRONMENT "WATCHER=$<TARGET_FILE:program_8f00321>")
+    ENVIRONMENT "WATCHER=$<TARGET_FILE:program_8f00321>;SHOP=$<TARGET_FILE:program_fb8c4bc>")
 endfunction()
 
-foreach(release bd0ce17 0e40f3d 201b8b6 8f00321)
+foreach(release bd0ce17 0e40f3d 201b8b6 8f00321 fb8c4bc)
   foreach(kind composed steward accountability)
     fixture_test(data StoredData ${release} ${kind})
   endforeach()
@@ -26,22 +26,24 @@ foreach(release bd0ce17 0e40f3d 201b8b6 8f00321)
 endforeach()
 target_link_libraries(program_0e40f3d PRIVATE steward::server steward::sim)
 
-foreach(release 201b8b6 8f00321)
+foreach(release 201b8b6 8f00321 fb8c4bc)
   fixture_test(data StoredData ${release} epochs)
   fixture_test(snapshot Snapshot ${release} epochs)
   fixture_test(snapshot Snapshot ${release} accountability)
 endforeach()
+fixture_test(files SavedFiles fb8c4bc accountability)
 # The quick tier opens the data of the first release and of the last.
-set_tests_properties(releases.data_bd0ce17_accountability releases.data_8f00321_accountability
+set_tests_properties(releases.data_bd0ce17_accountability releases.data_fb8c4bc_accountability
   PROPERTIES LABELS quick)
 
 add_test(NAME releases.program_bd0ce17 COMMAND program_bd0ce17)
 add_test(NAME releases.program_201b8b6 COMMAND program_201b8b6)
 add_test(NAME releases.program_8f00321 COMMAND program_8f00321)
+add_test(NAME releases.program_fb8c4bc COMMAND program_fb8c4bc)
 add_test(NAME releases.program_0e40f3d
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/program_0e40f3d_test.py -v)
 set_tests_properties(releases.program_bd0ce17 releases.program_0e40f3d releases.program_201b8b6
-  releases.program_8f00321 PROPERTIES
+  releases.program_8f00321 releases.program_fb8c4bc PROPERTIES
   LABELS quick
   TIMEOUT 300
   ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FROZEN_PROGRAM=$<TARGET_FILE:program_0e40f3d>")

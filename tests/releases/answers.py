@@ -3,6 +3,7 @@ fixture is opened. Only a watch changes the state."""
 
 import hashlib
 import json
+import re
 import subprocess
 from typing import Any, Optional
 
@@ -24,6 +25,8 @@ FAR_FUTURE_MS = 7_258_118_400_000
 # Fixtures of cluster version 8 and later have a watch of this prefix, and users with this password.
 WATCHED_PREFIX = "watched:"
 PASSWORD = "this password protects nothing"
+# From cluster version 9 on, this user has that password too, with the hash of Redis.
+IMPORTED_USER = "imported"
 
 
 def state(reports: dict[ServerId, Json]) -> Json:
@@ -94,10 +97,23 @@ def deadlines(cluster: ReleaseCluster, site: int) -> dict[str, int]:
 
 
 def permissions(cluster: ReleaseCluster) -> list[str]:
-    """What the users and the first gateway's key may do. An error is reduced to its first word."""
-    commands = [("STRLEN", "largest"), ("AUTH", "ann", "wrong"), ("AUTH", "revoked", PASSWORD),
-                ("AUTH", "ann", PASSWORD), ("GET", "row:0:1"), ("GET", "largest"),
-                ("SET", "row:0:1", "refused")]
+    """What the users and the first gateway's key may do."""
+    return outcomes(cluster, [("STRLEN", "largest"), ("AUTH", "ann", "wrong"),
+                              ("AUTH", "revoked", PASSWORD), ("AUTH", "ann", PASSWORD),
+                              ("GET", "row:0:1"), ("GET", "largest"), ("SET", "row:0:1", "refused")])
+
+
+def imported_user(cluster: ReleaseCluster) -> list[str]:
+    return outcomes(cluster, [("AUTH", IMPORTED_USER, "wrong"), ("AUTH", IMPORTED_USER, PASSWORD),
+                              ("GET", "row:0:1"), ("GET", "largest")])
+
+
+def work_factor(cluster: ReleaseCluster) -> int:
+    return int(re.findall(r"\d+", cluster.budget())[0])
+
+
+def outcomes(cluster: ReleaseCluster, commands: list[tuple[str, ...]]) -> list[str]:
+    """The replies on one connection. An error is reduced to its first word."""
     with connect(cluster.gateway_ports[0], "inspector") as redis:
         replies = [redis.pipeline([command])[0] for command in commands]
     return [str(one).split()[0] if isinstance(one, ReplyError) else repr(one) for one in replies]

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-RELEASE = os.environ.get("RELEASE", "8f00321")
+RELEASE = os.environ.get("RELEASE", "fb8c4bc")
 
 
 @dataclass

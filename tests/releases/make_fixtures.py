@@ -8,6 +8,7 @@ program that is not released, and never to make a failing test pass.
 """
 
 import argparse
+import hashlib
 import json
 import shutil
 import signal
@@ -126,6 +127,25 @@ def write_permissions(cluster: ReleaseCluster) -> None:
         cluster.run_as("operator", "acl set", "--user", user, "--password-file", str(password),
                        "--", "on", "%R~row:*", "&news", "+@all")
     cluster.set_rule("--key", "gateway-amsterdam", "~* &* +@all -strlen")
+
+
+def write_imported_user(cluster: ReleaseCluster) -> None:
+    """Adds a user whose password has the hash of Redis."""
+    digest = hashlib.sha256(answers.PASSWORD.encode()).hexdigest()
+    users = cluster.directory / "users.acl"
+    users.touch(0o600)
+    users.write_text(f"user {answers.IMPORTED_USER} on #{digest} ~row:* +@read\n")
+    cluster.run_as("operator", "acl load", str(users))
+
+
+def leave_stale_names(port: int) -> None:
+    """Removes a range of a sorted set that is too long to be erased member by member."""
+    members = 30_000
+    with connect(port, "clerk") as redis:
+        for first in range(0, members, 5000):
+            redis.command("ZADD", "swept", *[part for score in range(first, first + 5000)
+                                             for part in (score, score * 7919 % members)])
+        redis.command("ZREMRANGEBYRANK", "swept", 0, members - 3000)
 
 
 def write_messages(port: int, name: str) -> None:
@@ -251,6 +271,10 @@ def write_state(cluster: ReleaseCluster, kind: str, record: Json, watcher: str) 
         cluster.scripts("--allow", answers.SCRIPT_DIGEST)
         run(cluster.gateway_ports[0], "clerk", ("SCRIPT", "LOAD", answers.SCRIPT))
         write_leases(cluster.gateway_ports[0], "early")
+    if rules >= 9:
+        leave_stale_names(cluster.gateway_ports[0])
+        write_imported_user(cluster)  # It comes first, because it replaces all users.
+        cluster.budget("2")
     if rules >= 8:
         write_collections(cluster.gateway_ports[-1], "early", 1000)
         write_permissions(cluster)
@@ -283,6 +307,9 @@ def write_state(cluster: ReleaseCluster, kind: str, record: Json, watcher: str) 
             write_collections(cluster.gateway_ports[0], name, 5)
             write_messages(cluster.gateway_ports[0], name)
             cluster.set_rule("--user", "revoked", "off")
+        if rules >= 9:  # Later versions refuse this deletion, so a replay under them would show.
+            cluster.set_rule("--key", "intruder", "~nothing +get")
+            cluster.run_as("operator", "acl delete", "--key", "intruder")
         if accountable:
             keys.extend(incident(cluster, name))
             cluster.graph("regenerate")
@@ -319,6 +346,9 @@ def write_and_ask(cluster: ReleaseCluster, kind: str, watcher: str) -> Json:
     if rules >= 8:
         record["permissions"] = answers.permissions(cluster)
         record["acl"] = cluster.ask("acl list")
+    if rules >= 9:
+        record["imported_user"] = answers.imported_user(cluster)
+        record["budget"] = answers.work_factor(cluster)
     record["values"] = answers.values(cluster, 0)
     if kind == "accountability":
         record["account"] = answers.account(cluster, keys)
@@ -356,6 +386,9 @@ def make(steward: str, kind: str, archive: Path) -> None:
             record = write_and_ask(cluster, kind, watcher)
             if record["rules"] >= 7 and kind in WITH_SNAPSHOT:
                 cluster.run_as("operator", "backup", "--snapshot", f"{directory}/snapshot")
+            if record["rules"] >= 9 and kind == "accountability":
+                cluster.run_as("operator", "backup", "--out", f"{directory}/backup.resp")
+                cluster.run_as("operator", "acl save", f"{directory}/rules.acl")
             reports = cluster.wait_equal()
             record["state"] = answers.state(reports)
             # For a person who wants to know where each server's checkpoint and log end.

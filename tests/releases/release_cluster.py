@@ -51,8 +51,10 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
             member.uname = member.gname = ""
             return member
 
-        with tarfile.open(archive, "w:xz") as tar:
-            for name in "record.json", "cluster.toml", "cluster.chain", "keys", "data", "snapshot":
+        # The dictionary of this preset reaches from the files of one server to those of the next.
+        with tarfile.open(archive, "w:xz", preset=9) as tar:
+            for name in ("record.json", "cluster.toml", "cluster.chain", "keys", "data", "snapshot",
+                         "backup.resp", "rules.acl"):
                 if (self.directory / name).exists():
                     tar.add(self.directory / name, name, filter=without_owner)
 

@@ -1,11 +1,14 @@
 """Stored data opens, whole: today's program starts on data directories that a release wrote, and
 gives the answers that the release gave. It still does after the rules are raised under load, and
-after a restart. A snapshot that the release took is restored into a new cluster.
+after a restart. A snapshot that the release took is restored into a new cluster, and so are its
+backup as Redis commands and its saved rules.
 
   STEWARD=PROGRAM FIXTURE=0e40f3d-steward python3 stored_data_test.py StoredData
   STEWARD=PROGRAM FIXTURE=201b8b6-epochs python3 stored_data_test.py Snapshot
+  STEWARD=PROGRAM FIXTURE=fb8c4bc-accountability python3 stored_data_test.py SavedFiles
 
 For the data of 0.4 and later, WATCHER names program_8f00321, compiled against today's library.
+SHOP names program_fb8c4bc, which then uses each raised cluster.
 """
 
 import json
@@ -18,7 +21,8 @@ import unittest
 from pathlib import Path
 
 import answers
-from release_cluster import FIXTURES, ClusterError, ReleaseCluster, ReplyError, Writer, connect
+from release_cluster import (FIXTURES, PATIENCE_S, ClusterError, ReleaseCluster, ReplyError, Writer,
+                             connect)
 
 # From these rules on, what a user writes after reading a tainted value is labelled "exposed".
 EXPOSURE_RULES = 6
@@ -60,6 +64,20 @@ class FixtureCase(unittest.TestCase):
                 self.assertEqual(answers.deadlines(self.cluster, site), self.record["deadlines"])
         if "permissions" in self.record:
             self.assertEqual(answers.permissions(self.cluster), self.record["permissions"])
+        if "imported_user" in self.record:
+            self.assertEqual(answers.imported_user(self.cluster), self.record["imported_user"])
+
+    def start_new_cluster(self):
+        """Replaces the cluster by an empty one, whose gateways do not run yet."""
+        self.cluster = new = ReleaseCluster(
+            os.environ["STEWARD"], self.new_directory(), "paxos", "single", 1, shaped=False,
+            top=("accountability = true",) if "account" in self.record else ())
+        self.addCleanup(new.stop)
+        new.write_file()
+        new.make_keys()
+        new.start_servers()
+        new.wait_connected()
+        return new
 
     def check_script(self):
         """The script is still loaded, and still the only one that is allowed. This writes."""
@@ -76,14 +94,7 @@ class Snapshot(FixtureCase):
     def test_it_is_restored_into_a_new_cluster(self):
         snapshot = str(self.cluster.directory / "snapshot")
         self.assertIn("is intact", self.cluster.run_as("operator", "backup", "--verify", snapshot))
-        self.cluster = new = ReleaseCluster(
-            os.environ["STEWARD"], self.new_directory(), "paxos", "single", 1, shaped=False,
-            top=("accountability = true",) if "account" in self.record else ())
-        self.addCleanup(new.stop)
-        new.write_file()
-        new.make_keys()
-        new.start_servers()
-        new.wait_connected()
+        new = self.start_new_cluster()
         new.run_as("operator", "restore", snapshot)
         new.start_gateways()
         self.check_values()
@@ -99,6 +110,16 @@ class Snapshot(FixtureCase):
         manifest.write_text(manifest.read_text().replace("snapshot-1", "snapshot-99"))
         with self.assertRaisesRegex(ClusterError, "has a newer format"):
             self.cluster.run_as("operator", "backup", "--verify", str(manifest.parent))
+
+
+class SavedFiles(FixtureCase):
+    def test_they_are_loaded_into_a_new_cluster(self):
+        saved = self.cluster.directory
+        new = self.start_new_cluster()
+        new.run_as("operator", "import", str(saved / "backup.resp"), timeout_s=PATIENCE_S)
+        new.run_as("operator", "acl load", str(saved / "rules.acl"), timeout_s=PATIENCE_S)
+        new.start_gateways()
+        self.check_values()
 
 
 class StoredData(FixtureCase):
@@ -140,6 +161,8 @@ class StoredData(FixtureCase):
             self.assertEqual(answers.values(self.cluster, 0, "clean"), self.record["clean_values"])
         if "acl" in self.record:
             self.assert_same(self.cluster.ask("acl list"), self.record["acl"])
+        if "budget" in self.record:
+            self.assertEqual(answers.work_factor(self.cluster), self.record["budget"])
 
     def check_messages(self):
         """The release's watch resumes from the stored log, and notifications are still on."""
@@ -225,6 +248,8 @@ class StoredData(FixtureCase):
             self.cluster.wait_equal()
         if "deadlines" in self.record:
             self.check_script()
+        subprocess.run([os.environ["SHOP"], self.cluster.file,
+                        self.cluster.folder("client-operator")], check=True, timeout=PATIENCE_S)
 
 
 if __name__ == "__main__":

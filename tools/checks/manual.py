@@ -11,7 +11,7 @@ from pathlib import Path
 from checks.tree import ROOT, Problems, lines_of, run_or_die
 
 MOVED_PAGES = Path("packaging/moved_pages.txt")
-RELEASES = ("bd0ce17", "0e40f3d", "201b8b6", "8f00321")
+RELEASES = ("bd0ce17", "0e40f3d", "201b8b6", "8f00321", "fb8c4bc")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]:\s+(\S+)")
 # How comments, messages and help texts name a page.
 PAGE_NAMED = re.compile(r"(?<![\w/.-])docs/[\w/-]+\.md(?:#[\w-]+)?")
