@@ -108,6 +108,10 @@ void Client::order(RequestId id, Request& request, Output& out) {
   }
   request.session = free_sessions_.back();
   free_sessions_.pop_back();
+  sign_next(id, request, out);
+}
+
+void Client::sign_next(RequestId id, Request& request, Output& out) {
   Session& session = sessions_.at(request.session);
   session.request = id;
   request.timestamp = ++session.timestamp;
@@ -128,6 +132,7 @@ void Client::order(RequestId id, Request& request, Output& out) {
   update.set_restores(request.restores);
   update.set_reconfigures(request.reconfigures);
   update.set_origin(options_.origin);
+  update.set_is_read(request.is_read);
   out.to_sign.push_back({id, update.SerializeAsString()});
 }
 
@@ -431,13 +436,17 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
     request.refuser = from;
     return send_update(id, request, out);
   }
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
+  if (request.is_read && request.refusals.report_execution(options_.trust)) {
+    steward::probe<"ordered read is repeated in its session">();
+    return sign_next(id, request, out);
+  }
   steward::probe<"update moves to another session">();
   skip_to(request.refusals.next_session(options_.trust));
   leap(request.sessions_lost++);
   sessions_.erase(request.session);
   // Those that were idle for longer have expired, too.
   for (const std::uint64_t session : std::exchange(free_sessions_, {})) sessions_.erase(session);
-  out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
   order(id, request, out);
 }
 

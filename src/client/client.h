@@ -127,6 +127,10 @@ class Client {
   }
   void query(Bytes payload, Sequence min_sequence, Token token, Duration deadline, Output& out,
              bool packed = false);
+  // The servers execute it as an update, perhaps several times, and do not keep its result.
+  void order_read(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false) {
+    begin_update(Request::read(token, std::move(payload), packed, 0), deadline, out);
+  }
   // It sees every update that has completed anywhere. If that takes ordering, it is ordered.
   void query_linearizable(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
                           Output& out, bool packed = false);
@@ -255,6 +259,7 @@ class Client {
   std::optional<RequestId> admit(Request request, Duration deadline, Output& out);
   void begin_update(Request request, Duration deadline, Output& out);
   void order(RequestId id, Request& request, Output& out);
+  void sign_next(RequestId id, Request& request, Output& out);  // It uses the request's session.
   void send_update(RequestId id, Request& request, Output& out);
   void send_copies(RequestId id, Request& request, ServerList to, Output& out);
   // An executor passes nothing on, so an update that only executors have is not under way.

@@ -193,5 +193,33 @@ TEST_F(SharedKey, DoesNotRepeatAWriteWhoseResultIsGone) {
   EXPECT_TRUE(out_.completions.at(0).result.error().message.starts_with("it was executed"));
 }
 
+TEST_F(ClientTest, OnlyAnOrderedReadSaysThatItIsOne) {
+  submit(1);
+  EXPECT_FALSE(update_of(last_send()).is_read());
+  client_.order_read("get", 2, kDeadline, out_);
+  sign_all();
+  EXPECT_TRUE(update_of(last_send()).is_read());
+  client_.query_linearizable("get", 0, 3, kDeadline, out_);
+  sign_all();
+  EXPECT_TRUE(update_of(last_send()).is_read());
+}
+
+// New sessions would push those of writes out of the client table.
+TEST_F(ClientTest, AReadWhoseResultIsGoneIsRepeatedInItsSession) {
+  client_.order_read("get", 1, kDeadline, out_);
+  sign_all();
+  const wire::Update first = update_of(last_send());
+  reply(0, first, 1, "", wire::OUTCOME_RESULT_GONE);
+  EXPECT_TRUE(out_.sends.empty()) << "one server may be wrong";
+  reply(3, first, 1, "", wire::OUTCOME_RESULT_GONE);
+  const wire::Update second = update_of(last_send());
+  EXPECT_EQ(second.session(), first.session());
+  EXPECT_EQ(second.timestamp(), 2U);
+  reply(1, first, 1, "old");
+  for (const ServerIndex server : {0U, 3U}) reply(server, second, 2, "new");
+  EXPECT_EQ(*out_.completions.at(0).result, "new");
+  EXPECT_EQ(client_.lies(), (std::vector<std::uint64_t>{0, 0, 0, 0}));
+}
+
 }  // namespace
 }  // namespace steward::client

@@ -47,8 +47,12 @@ std::uint64_t Refusals::next_session(const Trust& trust) const {
   return believe_field(said_, &Refusal::next_session, trust);
 }
 
+bool Refusals::report_execution(const Trust& trust) const {
+  return trust.include_correct(servers_where(said_, std::mem_fn(&Refusal::executed)));
+}
+
 Error Refusals::error(const Trust& trust) const {
-  if (trust.include_correct(servers_where(said_, std::mem_fn(&Refusal::executed)))) {
+  if (report_execution(trust)) {
     return {ErrorCode::kUnknown,
             "it was executed, but its answer was lost and too large to be kept"};
   }

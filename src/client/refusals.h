@@ -29,6 +29,8 @@ class Refusals {
   ServerList servers() const { return servers_in(said_); }
 
   bool allow_another_session(const Trust& trust) const;
+  // Returns whether a correct server says that the update was executed in its session.
+  bool report_execution(const Trust& trust) const;
   bool are_from_all(const Trust& trust) const;
   // Call it at the end of each retry period. Returns whether the client should give up.
   bool end_period(const Trust& trust);

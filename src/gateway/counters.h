@@ -25,7 +25,8 @@ inline constexpr metrics::Counter kReturnedElements{{
     "An element was put back, because the client of its blocking pop no longer waited."}};
 inline constexpr metrics::Counter kLostElements{{
     "gateway_lost_elements", kEvents, "",
-    "An element of a blocking pop may be lost, for the reason in the gateway's log."}};
+    "An element of a blocking pop may be lost, for the reason in the gateway's log. A pop whose "
+    "result is unknown counts with all the elements that it asked for."}};
 inline constexpr metrics::Gauge kMaxClients{{
     "gateway_max_clients", kObjects, "",
     "The most connections that the gateway accepts."}};

@@ -1,6 +1,7 @@
 """Every executed write delivers its result, no limit splits a transaction, and KEYS is answered
 however many keys there are."""
 
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -28,6 +29,38 @@ class Results(ClusterCase):
             taken = pool.map(lambda n: workers[n].command("GETDEL", f"job:{n}") == job(n),
                              range(len(workers)))
             self.assertTrue(all(taken))
+
+    def test_jobs_that_workers_take_beside_large_reads(self):
+        pages = [f"page:{number}" for number in range(8)]
+        jobs = [job(number)[:70_000] for number in range(8)]
+        readers = [self.enterContext(self.redis()) for _ in range(16)]
+        workers = [self.enterContext(self.redis()) for _ in range(4)]
+        with self.redis() as redis:
+            for page in pages:
+                redis.command("SET", page, job(0))
+            redis.command("RPUSH", "jobs", *jobs)
+        for reader in readers:
+            reader.command("CLIENT", "LINEARIZABLE", "ON")
+            reader.command("GET", "nothing")  # The gateway now expects short values.
+        taken = [worker.command("BLPOP", "jobs", 0)[1] for worker in workers]
+
+        # The pause makes the quorum reads time out, so that they are ordered beside the pops.
+        for server in range(4):
+            self.cluster.pause_server(0, server)
+        for reader in readers:
+            reader.send([("MGET", *pages)])
+        for worker in workers:
+            worker.send([("BLPOP", "jobs", 0)])
+        time.sleep(0.5)
+        for server in range(4):
+            self.cluster.resume_server(0, server)
+        with ThreadPoolExecutor(len(readers)) as pool:
+            read = pool.map(lambda reader: reader.receive(1) == [[job(0)] * len(pages)], readers)
+            taken += [worker.receive(1)[0][1] for worker in workers]
+            self.assertTrue(all(read))
+        self.assertEqual(sorted(taken), jobs)
+        for server in range(4):
+            self.assertNotIn("cut off the client", self.cluster.log(0, server))
 
     def test_a_transaction_whose_reply_is_too_large(self):
         with self.redis() as redis:

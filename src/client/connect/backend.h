@@ -39,16 +39,21 @@ class Backend {
   virtual void submit_without_deadline(Bytes payload, bool packed, Callback done) {
     submit(std::move(payload), packed, std::move(done));
   }
+  // The payload changes nothing, so it may be executed several times, and the servers do not keep
+  // its result at the expense of others.
+  virtual void order_read(Bytes payload, bool packed, Callback done) {
+    submit(std::move(payload), packed, std::move(done));
+  }
 
   // Answered from a state at or after `min_sequence`.
   virtual void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) = 0;
   // The answer includes every update that has completed anywhere.
   virtual void query_linearizable(Bytes payload, bool packed, Sequence /*min_sequence*/,
                                   Callback done) {
-    submit(std::move(payload), packed, std::move(done));
+    order_read(std::move(payload), packed, std::move(done));
   }
-  // Whether such a query is likely to need no ordering now. Otherwise an update serves better,
-  // because it can reserve room for its result.
+  // Whether such a query is likely to need no ordering now. Otherwise it had better wait among the
+  // updates, so that it does not hold up other queries while nothing can be ordered.
   virtual bool tries_quorum_reads() { return false; }
 
   // The result is the signal's value (wire::decode_signal). It comes as soon as that is `at_least`,

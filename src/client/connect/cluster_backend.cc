@@ -140,6 +140,13 @@ class ClusterBackend::Impl {
     perform(std::move(out));
   }
 
+  void order_read(Bytes payload, bool packed, Callback done) {
+    begin(updates_, std::move(done));
+    client::Output out;
+    client_.order_read(std::move(payload), last_token_, options_.deadline, out, packed);
+    perform(std::move(out));
+  }
+
   void await_signal(wire::SignalWait wait, Callback done) {
     begin(waits_, std::move(done));
     client::Output out;
@@ -522,6 +529,9 @@ void ClusterBackend::submit_without_deadline(Bytes payload, bool packed, Callbac
 }
 void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
   impl_->query(std::move(payload), packed, min_sequence, std::move(done));
+}
+void ClusterBackend::order_read(Bytes payload, bool packed, Callback done) {
+  impl_->order_read(std::move(payload), packed, std::move(done));
 }
 void ClusterBackend::await_signal(wire::SignalWait wait, Callback done) {
   impl_->await_signal(wait, std::move(done));

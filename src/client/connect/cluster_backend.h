@@ -50,6 +50,7 @@ class ClusterBackend : public Backend {
   void submit(Bytes payload, bool packed, Callback done) override;
   void submit_without_deadline(Bytes payload, bool packed, Callback done) override;
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
+  void order_read(Bytes payload, bool packed, Callback done) override;
   void query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
                           Callback done) override;
   bool tries_quorum_reads() override;

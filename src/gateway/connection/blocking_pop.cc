@@ -7,6 +7,7 @@
 #include "gateway/subscriptions/fan_out.h"
 #include "service/commands/command_table.h"
 #include "service/request/blocking.h"
+#include "wire/limits.h"
 
 namespace steward::gateway {
 namespace {
@@ -101,7 +102,9 @@ void BlockingPop::note_counts(const kv::Request& request, const kv::Response& re
 
 std::optional<OrderedPop> BlockingPop::ordered_pop() const {
   if (state_ != State::kPopping || spec_->moves()) return std::nullopt;
-  return OrderedPop{spec_->type, kv::takes_upper_end(*spec_, command_)};
+  // Each element takes at least one byte of the result.
+  const auto most = std::min<std::uint64_t>(demand_of(*spec_, command_), limits::kMaxResultBytes);
+  return OrderedPop{spec_->type, kv::takes_upper_end(*spec_, command_), std::nullopt, most};
 }
 
 bool BlockingPop::falls_asleep(const kv::Value& reply) {

@@ -159,7 +159,8 @@ void Common::send(std::uint64_t number, Connection::Request request) {
                           .heavy = weight == Scheduler::Weight::kHeavy,
                           .reads_values = request.load.values > 0,
                           .has_deadline = !is_awaited,
-                          .is_linearizable = request.is_linearizable};
+                          .is_linearizable = request.is_linearizable,
+                          .is_ordered_read = request.update && !request.writes};
   if (weight == Scheduler::Weight::kBulky) {
     return packer_->send_alone(kind, std::move(request.payload), std::move(done));
   }

@@ -25,7 +25,7 @@ void OutstandingPops::on_answer(std::list<Entry>::iterator place, Result<connect
     if (entry.pop) popped = PoppedElements::in(answer->result, *entry.pop);
     if (popped && entry.done) taken_at_ = ticked_at_;
   } else if (entry.pop && answer.error().code == ErrorCode::kUnknown) {
-    returns_->note_loss(1, answer.error().message);
+    returns_->note_loss(entry.pop->most_elements, answer.error().message);
   }
   if (entry.done) return entry.done(std::move(answer), std::move(popped));
   if (popped) returns_->add(*std::move(popped));

@@ -142,6 +142,12 @@ TEST_F(LatePops, AReturnWithAnUnknownOutcomeIsNotRepeated) {
   EXPECT_EQ(pops_->returns().lost(), 1U);
 }
 
+TEST_F(LatePops, APopWithAnUnknownOutcomeCountsAllThatItAskedFor) {
+  pops_->add(OrderedPop{.most_elements = 7}, Duration(0),
+             nullptr)(Error{ErrorCode::kUnknown, "the session expired"});
+  EXPECT_EQ(pops_->returns().lost(), 7U);
+}
+
 TEST_F(LatePops, OnlyTransactionsJustAfterADeliveryAreAwaited) {
   call("RPUSH l a");
   EXPECT_FALSE(pops_->follows_a_pop(now_));

@@ -81,6 +81,7 @@ void Packer::landed(Kind kind, std::size_t parts) {
 }
 
 void Packer::send(Kind kind, Bytes payload, bool packed, connect::Backend::Callback done) {
+  if (kind.is_ordered_read) return backend_.order_read(std::move(payload), packed, std::move(done));
   if (!kind.has_deadline) {
     return backend_.submit_without_deadline(std::move(payload), packed, std::move(done));
   }

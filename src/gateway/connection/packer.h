@@ -26,6 +26,7 @@ class Packer : public std::enable_shared_from_this<Packer> {
     bool reads_values = false;
     bool has_deadline = true;      // Only an update can do without.
     bool is_linearizable = false;  // It is set only for a query.
+    bool is_ordered_read = false;  // It is set only for an update.
     auto operator<=>(const Kind&) const = default;
   };
 

@@ -20,6 +20,7 @@ struct OrderedPop {
   kv::KeyType type = kv::KeyType::kList;
   bool at_upper_end = false;
   std::optional<std::string> author = {};  // It is set if the update is an audit::Request.
+  std::size_t most_elements = 1;
 };
 
 class PoppedElements {

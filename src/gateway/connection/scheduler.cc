@@ -48,12 +48,13 @@ void Scheduler::enqueue(Id id, User& user, bool update) {
   user.place = room.queue.emplace(room.clock + std::max(cost, user.used / 2), id);
 }
 
-bool Scheduler::fits(const Room& room, std::size_t bytes, std::size_t commands) const {
+bool Scheduler::fits(const Room& room, std::size_t bytes, const kv::Load& load) const {
   if (room.requests == 0) return true;
   const bool crowded = flights_.size() >= kMaxRequests - (rooms_.size() - 1) * kOwnRequests;
   if (crowded && room.requests >= kOwnRequests) return false;
   if (!room.update && room.requests >= kMaxQueries) return false;
-  return room.bytes + bytes <= max_bytes_ && room.commands + commands <= kMaxCommands;
+  return room.bytes + bytes <= max_bytes_ && room.reserved + load.reserved <= kMaxBytes &&
+         room.commands + load.commands <= kMaxCommands;
 }
 
 std::optional<Scheduler::Id> Scheduler::next(Duration now) {
@@ -74,7 +75,7 @@ std::optional<Scheduler::Id> Scheduler::next_of(Room& room, Duration now) {
       continue;
     }
     const std::size_t bytes = expected_bytes(user, std::max(newcomers_.seen, newcomers_.feared));
-    if (!fits(room, bytes, user.load.commands)) break;
+    if (!fits(room, bytes, user.load)) break;
     room.queue.erase(user.place);
     user.waits_in = nullptr;
     // As if all that wait were served together. Set to `due`, it would put the next small request
@@ -84,6 +85,7 @@ std::optional<Scheduler::Id> Scheduler::next_of(Room& room, Duration now) {
     ++room.requests;
     room.bytes += bytes;
     room.commands += user.load.commands;
+    room.reserved += user.load.reserved;
     flights_.emplace(id, Flight{&room, user.load, bytes, now});
     return id;
   }
@@ -109,6 +111,7 @@ Scheduler::Flight Scheduler::land(Id id, Duration now) {
   --flight.room->requests;
   flight.room->bytes -= flight.bytes;
   flight.room->commands -= flight.load.commands;
+  flight.room->reserved -= flight.load.reserved;
   if (flight.room->heavy) {
     heavy_ended_ = now;
     throttle_.heavy_ended(now);

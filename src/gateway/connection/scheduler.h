@@ -29,7 +29,7 @@ class Scheduler {
   static constexpr std::size_t kMaxCommands = 32'768;
   static constexpr Duration kLongestPause = 4s;
 
-  // Servers hold so many times kMaxBytes (wire/windows.h).
+  // Servers hold so many times kMaxBytes (wire/windows.h), but no more results for that.
   void set_window_scale(std::size_t scale) { max_bytes_ = scale * kMaxBytes; }
 
   // A request that `outlasts_outage` stays in the queue when failed() gives up on the others.
@@ -66,6 +66,7 @@ class Scheduler {
     std::size_t requests = 0;  // under way
     std::size_t bytes = 0;
     std::size_t commands = 0;
+    std::size_t reserved = 0;
   };
   struct User {
     std::optional<std::size_t> value_bytes;  // of what it has read lately
@@ -92,7 +93,7 @@ class Scheduler {
   std::size_t expected_bytes(const User& user, std::size_t if_unknown) const;
   bool is_heavy(const User& user) const;
   void enqueue(Id id, User& user, bool update);
-  bool fits(const Room& room, std::size_t bytes, std::size_t commands) const;
+  bool fits(const Room& room, std::size_t bytes, const kv::Load& load) const;
   std::optional<Id> next_of(Room& room, Duration now);
   Flight land(Id id, Duration now);
 

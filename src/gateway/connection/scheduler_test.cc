@@ -38,6 +38,17 @@ TEST(Scheduler, WhatIsUnderWayIsBoundedAndOthersHaveRoom) {
   }
 }
 
+TEST(Scheduler, FastLinksRaiseNoLimitOnReservations) {
+  for (const bool is_update : {false, true}) {
+    Scheduler scheduler;
+    scheduler.set_window_scale(4);
+    for (Scheduler::Id id = 0; id < 20; ++id) scheduler.add(id, is_update, {30, 1, 1, 1 << 20}, 0s);
+    EXPECT_EQ(let_leave(scheduler, 0s), 3U);
+    scheduler.answered(0, 5, 1s);
+    EXPECT_EQ(let_leave(scheduler, 1s), 1U);
+  }
+}
+
 TEST(Scheduler, AnswersAreExpectedToBeLikeTheLast) {
   for (const auto& [bytes, then] : {std::pair{500'000U, 6U}, {10U, 256U}}) {
     Scheduler scheduler;

@@ -41,7 +41,7 @@ ClientTable::Verdict ClientTable::judge(const site::UpdateKey& key) const {
   return key.timestamp == session->timestamp + 1 ? Verdict::kExecute : Verdict::kGap;
 }
 
-void ClientTable::record(const site::UpdateKey& key, Sequence sequence, Bytes result,
+void ClientTable::record(const site::UpdateKey& key, Sequence sequence, std::optional<Bytes> result,
                          BytesView owner) {
   STEWARD_CHECK(judge(key) == Verdict::kExecute);
   Client& client = clients_[key.client];
@@ -53,10 +53,11 @@ void ClientTable::record(const site::UpdateKey& key, Sequence sequence, Bytes re
     pages_[page_of(key.client, key.session)].insert({key.client, key.session});
   }
   Session& session = client.sessions[key.session];
-  client.result_bytes += result.size();
   client.result_bytes -= session.result.size();
   Bytes().swap(session.result);  // a short one would inherit its memory
-  session = {key.timestamp, sequence, std::move(result), Bytes(owner), false};
+  const bool is_gone = !result;
+  session = {key.timestamp, sequence, std::move(result).value_or(Bytes()), Bytes(owner), is_gone};
+  client.result_bytes += session.result.size();
   if (!owner.empty()) forget_results(key.client, client);
   while (client.result_bytes > limits::kMaxClientResultBytes && client.sessions.size() > 1) {
     expire_oldest(key.client, client, key.session);

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "common/bytes.h"
@@ -43,8 +44,9 @@ class ClientTable {
   Verdict judge(const site::UpdateKey& key) const;
 
   // Records the outcome of an update that judge() allowed; opens the session if it is new.
-  // `owner`: from rules 3 on, and only then.
-  void record(const site::UpdateKey& key, Sequence sequence, Bytes result, BytesView owner = {});
+  // `owner`: from rules 3 on, and only then. Without a result, the session says that it is gone.
+  void record(const site::UpdateKey& key, Sequence sequence, std::optional<Bytes> result,
+              BytesView owner = {});
 
   // Is the session another's? Then the update is never executed, whatever judge() says.
   bool taken(const site::UpdateKey& key, BytesView owner) const;

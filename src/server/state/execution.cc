@@ -49,6 +49,10 @@ void Execution::execute_update(BytesView item) {
   new_bytes_.add(item.size());
   Bytes result = apply(update, decision->signed_update.update());
   if (makes_replies_) replies_.push_back(sessions_.first_reply(*decision, result));
+  if (update.is_read() && rules().has(Feature::kUnstoredReads)) {
+    probe<"result of an ordered read is not kept">();
+    return sessions_.record_read(*decision);
+  }
   sessions_.record(*decision, std::move(result));
 }
 

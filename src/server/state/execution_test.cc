@@ -113,12 +113,13 @@ class RaisedRules : public ExecutionTest {
     directory->operators = {keys_.client->public_key()};
     directory_ = std::move(directory);
   }
-  Bytes order(const crypto::Signer& signer, std::uint64_t timestamp) {
+  Bytes order(const crypto::Signer& signer, std::uint64_t timestamp,
+              std::uint32_t rules = kNewestRules) {
     wire::Update update;
     update.set_client(signer.public_key());
     update.set_session(1);
     update.set_timestamp(timestamp);
-    update.set_raise_rules(kNewestRules);
+    update.set_raise_rules(rules);
     wire::SignedUpdate outer;
     outer.set_update(update.SerializeAsString());
     outer.set_signature(signer.sign(wire::client_statement(keys_.domain, outer.update())));
@@ -149,8 +150,9 @@ TEST_F(RaisedRules, ApplyFromAnOperatorsOrderOnAndStandInTheState) {
 class Origins : public RaisedRules {
  protected:
   std::vector<wire::Reply> run(const Bytes& origin, std::uint64_t session, std::uint64_t timestamp,
-                               const Bytes& payload = "x") {
+                               const Bytes& payload = "x", bool is_read = false) {
     wire::Update inner;
+    inner.set_is_read(is_read);
     inner.set_origin(origin);
     wire::SignedUpdate outer;
     EXPECT_TRUE(outer.ParseFromString(update(session, timestamp, payload)));
@@ -197,6 +199,20 @@ TEST_F(Origins, AreToldAResultThatIsNotKept) {
   EXPECT_EQ(told(a_, 5, 1), wire::OUTCOME_RESULT_GONE);
   run("", 6, 1, Bytes(large.size(), 'y'));
   EXPECT_EQ(told("", 6, 1), wire::OUTCOME_SESSION_EXPIRED) << "in words that older programs know";
+}
+
+TEST_F(Origins, LoseNoResultOfAWriteToReadsFromVersion10On) {
+  for (const std::uint32_t rules : {9U, 10U}) {
+    run(order(*keys_.client, rules - 8, rules));
+    const std::uint64_t write = rules * 100;
+    run(a_, write, 1, Bytes(100 << 10, 'x'));
+    const auto read = run(a_, write + 1, 1, Bytes(limits::kMaxResultBytes / 2, 'y'), true);
+    run(a_, write + 2, 1, Bytes(limits::kMaxResultBytes / 2, 'y'), true);
+    EXPECT_TRUE(read.at(0).is_read());
+    EXPECT_GE(read.at(0).result().size(), limits::kMaxResultBytes / 2);
+    EXPECT_EQ(told(a_, write, 1), rules == 9 ? wire::OUTCOME_RESULT_GONE : wire::OUTCOME_EXECUTED);
+    EXPECT_EQ(told(a_, write + 1, 1), wire::OUTCOME_RESULT_GONE);
+  }
 }
 
 TEST_F(ExecutionTest, AReadThatHasWaitedRunsInATurnOfItsKey) {

@@ -36,6 +36,10 @@ void Sessions::record(const Decision& decision, Bytes result) {
   table_.record(decision.key, progress_.position(), std::move(result), decision.owner);
 }
 
+void Sessions::record_read(const Decision& decision) {
+  table_.record(decision.key, progress_.position(), std::nullopt, decision.owner);
+}
+
 // After the end of an epoch, clients send their updates to the next one.
 bool Sessions::settled(const site::UpdateKey& key) const {
   const Verdict verdict = table_.judge(key);
@@ -55,6 +59,7 @@ wire::Reply Sessions::first_reply(const Decision& decision, const Bytes& result)
   reply.set_sequence(progress_.position());
   reply.set_result(result);
   reply.set_origin(decision.owner);
+  reply.set_is_read(decision.update.is_read());
   return reply;
 }
 

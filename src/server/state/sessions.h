@@ -37,6 +37,8 @@ class Sessions {
   std::optional<Decision> decide(BytesView item, bool has_owners) const;
   // It records the result of an update whose verdict was kExecute, at the current position.
   void record(const Decision& decision, Bytes result);
+  // It does the same for a read, whose result would only displace those of writes.
+  void record_read(const Decision& decision);
 
   // These two are as in step::OrderState.
   bool settled(const site::UpdateKey& key) const;

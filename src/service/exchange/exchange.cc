@@ -118,11 +118,8 @@ Exchange::Attempt Exchange::next(Route route, UnixMs wall_clock, std::size_t mos
   const bool needs_seed = std::any_of(specs_.begin(), specs_.begin() + asked, may_choose_at_random);
   request_.set_random_seed(needs_seed ? clock_.draw_seed() : 0);
   if (style_ == Style::kGateway) {
-    // Servers do not keep the result of a query, so its size takes no room from others.
-    if (route.is_ordered)
-      load.reserved = reservation_.bytes_for(load, static_cast<std::size_t>(asked));
     request_.set_reserved_bytes(
-        static_cast<std::uint32_t>(route.is_ordered ? load.reserved : limits::kMaxResultBytes));
+        reservation_.reserve(load, static_cast<std::size_t>(asked), route.is_ordered));
   }
   Bytes payload = encode(request_, route);
   load.bytes = payload.size();
@@ -135,10 +132,11 @@ Exchange::Attempt Exchange::next_piece(Route route, UnixMs wall_clock) {
   Request scan;
   scan.set_login(request_.login());
   *scan.add_commands() = pieces_->next_command();
-  scan.set_reserved_bytes(limits::kMaxResultBytes);
-  timing_.stamp(scan, 1, clock_, wall_clock);
-  Attempt attempt{.payload = encode(scan, route)};
+  Attempt attempt;
   attempt.load.add(check(scan.commands(0)));
+  scan.set_reserved_bytes(reservation_.reserve(attempt.load, 1, /*is_ordered=*/false));
+  timing_.stamp(scan, 1, clock_, wall_clock);
+  attempt.payload = encode(scan, route);
   attempt.load.bytes = attempt.payload.size();
   return attempt;
 }

@@ -86,6 +86,21 @@ TEST_F(ExchangeTest, OnlyTheRestIsSentAgainWithMoreRoom) {
   EXPECT_EQ(reply(), "ERR");
 }
 
+TEST_F(ExchangeTest, AQueryGetsNoLongResultWithoutAReservation) {
+  for (int i = 0; i < 100; ++i) run("client", "RPUSH list " + Bytes(30'000, 'x'));
+  begin(Style::kGateway, {"LRANGE list 0 -1"});
+  int attempts = 0;
+  for (Progress progress = Progress::kGoesOn; progress == Progress::kGoesOn; ++attempts) {
+    const Exchange::Attempt attempt = exchange_->next({.is_ordered = false}, now_);
+    const Bytes result = store_.query_from("client", attempt.payload);
+    EXPECT_LE(result.size(), std::max(attempt.load.reserved, Reservation::kShortQueryBytes));
+    EXPECT_EQ(attempt.load.reserved == 0, attempts == 0);
+    progress = take(result);
+  }
+  EXPECT_LE(attempts, 4);
+  EXPECT_GT(response_.values(0).ByteSizeLong(), 3'000'000U);
+}
+
 TEST_F(ExchangeTest, AScriptAndALongKeysOutlastASpentBudget) {
   for (const Style style : {Style::kGateway, Style::kLibrary}) {
     for (const std::string line : {"EVAL return_'a' 0", "KEYS *"}) {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "sim/exemptions.h"
+#include "wire/limits.h"
 #include "wire/state.pb.h"
 
 namespace steward::sim {
@@ -16,6 +17,9 @@ constexpr std::uint64_t kMostCopies = 8;
 // What a site orders besides updates: in each batch for each site, and for its view changes.
 constexpr std::uint64_t kBytesForEachBatch = 4 << 10;
 constexpr std::uint64_t kBytesForViews = 4 << 20;
+// Every session of a key can keep a result of this size.
+constexpr std::size_t kShortResultBytes =
+    limits::kMaxClientResultBytes / limits::kMaxSessionsPerClient;
 
 template <class Message>
 bool has_route(const Bytes& encoded) {
@@ -48,7 +52,8 @@ void Effects::server_stepped(ServerId server, const step::Output& output) {
   for (const step::Ordered& batch : output.ordered) ordered(server, batch);
   for (const step::Executed& batch : output.executed) executed(server, batch);
   for (const step::ToClient& message : output.to_clients) {
-    if (message.connection == 0) announced(server, message.message.reply());
+    const wire::Reply& reply = message.message.reply();
+    message.connection == 0 ? announced(server, reply) : repeated(server, reply);
   }
 }
 
@@ -81,9 +86,21 @@ void Effects::executed(ServerId server, const step::Executed& batch) {
 
 void Effects::announced(ServerId server, const wire::Reply& reply) {
   if (reply.outcome() != wire::OUTCOME_EXECUTED) return;
-  if (announced_[server].emplace(reply.client(), reply.session(), reply.timestamp()).second) return;
+  const bool must_keep = !reply.is_read() && reply.result().size() <= kShortResultBytes;
+  const Update update(reply.client(), reply.session(), reply.timestamp());
+  if (announced_[server].emplace(update, must_keep).second) return;
   violation_(fmt::format("effects: server {} announces the result of sequence {} again",
                          to_string(server), reply.sequence()));
+}
+
+void Effects::repeated(ServerId server, const wire::Reply& reply) {
+  if (reply.outcome() != wire::OUTCOME_RESULT_GONE) return;
+  const std::map<Update, bool>& own = announced_[server];
+  const auto found = own.find({reply.client(), reply.session(), reply.timestamp()});
+  if (found == own.end() || !found->second) return;
+  violation_(
+      fmt::format("effects: server {} has forgotten the short result of a write at sequence {}",
+                  to_string(server), reply.sequence()));
 }
 
 void Effects::check_volume(const std::string& what, std::uint64_t bytes, std::uint64_t allowed) {

@@ -1,7 +1,8 @@
 // Bounds what inputs may cause at correct servers, seen from outside:
 //   padding  bytes that an adversary has added are never ordered, executed or sent on
 //   repeats  no executed batch holds an item twice, and a server announces each result once in a
-//   run volume   what is ordered stays in proportion to what clients have sent
+//   run results  a server forgets no short result of a write while its session lasts volume   what
+//   is ordered stays in proportion to what clients have sent
 #pragma once
 
 #include <cstdint>
@@ -46,6 +47,7 @@ class Effects {
   void ordered(ServerId server, const step::Ordered& batch);
   void executed(ServerId server, const step::Executed& batch);
   void announced(ServerId server, const wire::Reply& reply);
+  void repeated(ServerId server, const wire::Reply& reply);
   void check_volume(const std::string& what, std::uint64_t bytes, std::uint64_t allowed);
 
   const std::size_t sites_;
@@ -54,7 +56,8 @@ class Effects {
   std::uint64_t asked_bytes_ = 0;
   Log executed_;
   std::map<SiteId, Log> ordered_;
-  std::map<ServerId, std::set<Update>> announced_;  // since the server started
+  // These are since the server started, and each says whether the server has to keep the result.
+  std::map<ServerId, std::map<Update, bool>> announced_;
 };
 
 }  // namespace steward::sim

@@ -73,6 +73,14 @@ bool SiteBackend::abandon_requests() {
   return has_any;
 }
 
+void SiteBackend::order_read(Bytes payload, bool packed, Callback done) {
+  send({.payload = std::move(payload),
+        .is_packed = packed,
+        .deadline = deadline_,
+        .is_ordered_read = true},
+       std::move(done));
+}
+
 void SiteBackend::query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
   send({std::move(payload), packed, deadline_, std::max(min_sequence, floor_)}, std::move(done));
 }

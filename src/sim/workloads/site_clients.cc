@@ -370,6 +370,9 @@ void SiteClients::request(Request request, Completed completed) {
   if (request.is_linearizable) {
     client.query_linearizable(std::move(request.payload), request.reads_from.value(), token,
                               request.deadline, output, request.is_packed);
+  } else if (request.is_ordered_read) {
+    client.order_read(std::move(request.payload), token, request.deadline, output,
+                      request.is_packed);
   } else if (request.reads_from) {
     client.query(std::move(request.payload), *request.reads_from, token, request.deadline, output,
                  request.is_packed);

@@ -97,6 +97,7 @@ class SiteClients {
     Duration deadline{0};
     std::optional<Sequence> reads_from = {};  // An update has none.
     bool is_linearizable = false;
+    bool is_ordered_read = false;
   };
   void request(Request request, Completed completed);
   bool takes_packs() { return believes_in(Feature::kPacks); }
