@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,9 +14,23 @@
 namespace steward::config {
 
 inline constexpr const char* kCompressionKey = "compression";
+// Only this value turns compression on (docs/fault-model.md#what-compression-reveals).
+inline constexpr const char* kRiskyCompression = "may-reveal-secrets";
+inline constexpr const char* kIgnoredCompression =
+    "`compression = true` no longer turns compression on, because the lengths of compressed "
+    "traffic can reveal secrets. Remove that line, or accept the risk with "
+    "`compression = \"may-reveal-secrets\"`; see steward-fault-model(7)";
+
+enum class Compression : std::uint8_t {
+  kOff,
+  kIgnored,  // The file says `true`, which `steward init` of release 0.5 wrote unasked.
+  kMayRevealSecrets,
+};
 
 struct LocalSettings {
-  std::optional<bool> compression;  // It is empty if the file does not say.
+  std::optional<Compression> compression;  // It is empty if the file does not say.
+
+  bool compresses() const { return compression == Compression::kMayRevealSecrets; }
 };
 
 struct ClusterFile {

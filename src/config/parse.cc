@@ -253,6 +253,17 @@ void read_tuning(TableReader& root, Mistakes& mistakes, ClusterConfig& config) {
   }
 }
 
+std::optional<config::Compression> read_compression(TableReader& root) {
+  using enum config::Compression;
+  const toml::node* value = root.any(config::kCompressionKey);
+  if (value == nullptr) return std::nullopt;
+  if (const auto flag = value->value_exact<bool>()) return *flag ? kIgnored : kOff;
+  if (value->value_exact<std::string>() == config::kRiskyCompression) return kMayRevealSecrets;
+  root.fail(config::kCompressionKey,
+            std::string("must be false or \"") + config::kRiskyCompression + "\"");
+  return std::nullopt;
+}
+
 ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes,
                            config::LocalSettings& local) {
   ClusterConfig config;
@@ -273,9 +284,7 @@ ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes,
   if (!root.has("site_faults")) root.fail("site_faults", "missing: how many sites may fail");
   root.boolean("open_gateways", config.open_gateways);
   root.boolean("cross_site_answers", config.cross_site_answers);
-  bool compression = false;
-  root.boolean(config::kCompressionKey, compression);
-  if (root.has(config::kCompressionKey)) local.compression = compression;
+  local.compression = read_compression(root);
   std::string recovery = "automatic";
   root.text("recovery", recovery);
   config.strict_recovery = recovery == "strict" || recovery == "epoch-strict";

@@ -196,8 +196,13 @@ TEST(LocalSettings, CompressionIsNoPartOfTheConfiguration) {
     return config::parse_cluster_file(cluster(head), "c.toml").value().local.compression;
   };
   EXPECT_FALSE(local("").has_value());
-  EXPECT_EQ(local("compression = true\n"), std::optional(true));
-  EXPECT_EQ(local("compression = false\n"), std::optional(false));
+  EXPECT_EQ(local("compression = true\n"), config::Compression::kIgnored);
+  EXPECT_EQ(local("compression = false\n"), config::Compression::kOff);
+  EXPECT_EQ(local("compression = \"may-reveal-secrets\"\n"),
+            config::Compression::kMayRevealSecrets);
+  EXPECT_FALSE(config::LocalSettings{config::Compression::kIgnored}.compresses());
+  EXPECT_EQ(error_of(cluster("compression = \"on\"\n")),
+            "c.toml:4: key 'compression': must be false or \"may-reveal-secrets\"");
   EXPECT_FALSE(config::parse_cluster_file(cluster("compression = 1\n"), "c.toml").ok());
   EXPECT_EQ(to_toml(parsed(cluster("compression = true\n"))), to_toml(parsed(cluster())));
   EXPECT_FALSE(config::with_settings(parsed(cluster()), {"compression=false"}).ok());

@@ -406,7 +406,7 @@ class Process {
     role_.equip(*options);
     options->store = std::move(*store);
     options->folder = flags_.data;
-    options->compresses = local_.compression.value_or(false);
+    options->compresses = local_.compresses();
     options->memory = memory_;
     options->measurements = measurements_;
     options->start_conditions = &start_conditions_;
@@ -530,6 +530,9 @@ int run_host(const ServerFlags& flags, const Role& role) {
   if (const Status fits = check_self(flags, *own, role); !fits) return report(fits.error());
   const Status logging = open_log(flags.log, name_in_log(flags, *own));
   if (!logging) return report(logging.error());
+  if (file->local.compression == config::Compression::kIgnored) {
+    log::warning("{}: {}", flags.cluster, config::kIgnoredCompression);
+  }
   Supervisor supervisor(subject_of(*own));
   if (const Status usable = check_data_link(flags.data); !usable) return report(usable.error());
   return Process(flags, role, supervisor, deadline, std::move(unlock), std::move(*own), file->local)

@@ -8,7 +8,7 @@ from cluster_case import ClusterCase
 
 
 class Compression(ClusterCase):
-    top = ("compression = true",)
+    top = ('compression = "may-reveal-secrets"',)
 
     def write_and_read_back(self, prefix):
         """Writes JSON at the first site, reads it at the others, and returns its size."""
@@ -28,10 +28,10 @@ class Compression(ClusterCase):
         return sum(peer["bytes_out"] for peer in self.wait_equal()[0, 0].peers
                    if peer["site"] == site)
 
-    def test_json_shrinks_except_for_a_server_that_turns_it_off(self):
+    def test_json_shrinks_except_for_a_server_whose_file_says_true(self):
         text = self.cluster.file.read_text()
         self.cluster.stop_server(2, 0)
-        self.cluster.file.write_text(text.replace("compression = true", "compression = false"))
+        self.cluster.file.write_text(text.replace('"may-reveal-secrets"', "true"))
         self.cluster.start_server(2, 0)
         self.write_and_read_back("first")  # All greetings have arrived after this.
 
@@ -42,9 +42,23 @@ class Compression(ClusterCase):
         servers = self.wait_equal()
         self.assertGreater(servers[0, 0].counters["net.compression_saved_bytes"], written / 2)
         self.assertEqual(servers[2, 0].counters.get("net.compression_examined_bytes", 0), 0)
+        self.assertIn("no longer turns compression on", self.cluster.log(2, 0))
+        self.assertNotIn("no longer turns compression on", self.cluster.log(0, 0))
         for server in servers.values():
             self.assertEqual(server.counters.get("net.compression_rejected_frames", 0), 0)
             self.assertFalse(any(peer.get("differs") for peer in server.peers))
+
+
+class Default(ClusterCase):
+    sites = 2
+
+    def test_no_frame_is_compressed(self):
+        value = b"secret" * 10_000
+        with self.redis(0) as redis:
+            redis.command("SET", "session", value)
+        leader = self.wait_equal()[0, 0]
+        self.assertGreater(leader.peers[0]["bytes_out"], len(value))
+        self.assertEqual(leader.counters.get("net.compression_examined_bytes", 0), 0)
 
 
 if __name__ == "__main__":

@@ -120,20 +120,22 @@ class Init(unittest.TestCase):
         self.assertNotIn("gateway_host", self.cluster()["site"][0])
         self.assertEqual(self.cluster()["recovery"], "epoch")
 
-    def test_it_turns_compression_on_and_says_how_to_turn_it_off(self):
+    def test_it_leaves_compression_off(self):
         self.init("--site=a=b,c,d,e", "--site=f=g,h,i,j")
-        self.assertIs(self.cluster()["compression"], True)
-        self.assertIn("`compression = false`", self.printed)
+        self.assertNotIn("compression", self.cluster())
+        self.assertNotIn("compress", self.printed.replace(str(self.out), ""))
 
-    def test_a_cluster_file_has_compression_unless_it_declines(self):
+    def test_a_cluster_file_has_compression_only_if_it_accepts_the_risk(self):
         example = Path(__file__).parents[2] / "examples" / "flat-paxos-3.toml"
         file = self.out.with_name("own.toml")
-        for line, is_on in ("", True), ("compression = false\n", False):
-            self.out = self.out.with_name(f"compression-{is_on}")
-            file.write_text(line + example.read_text())
-            self.init("--cluster", file)
-            self.assertIs(self.cluster()["compression"], is_on)
+        for number, value in enumerate(("", "false", "true", '"may-reveal-secrets"')):
+            self.out = self.out.with_name(f"cluster-{number}")
+            file.write_text((value and f"compression = {value}\n") + example.read_text())
+            remarks = self.init("--cluster", file)
+            is_on = "secrets" in value
+            self.assertEqual(self.cluster().get("compression"), value.strip('"') if is_on else None)
             self.assertEqual("is compressed" in self.printed, is_on)
+            self.assertEqual("no longer turns compression on" in remarks, value == "true")
 
     def test_keys_of_an_older_version_are_refused_for_epoch_recovery(self):
         example = Path(__file__).parents[2] / "examples" / "flat-paxos-3.toml"

@@ -324,7 +324,7 @@ class Compression(unittest.TestCase):
         cluster.wait_connected()
         cluster.start_gateways()
         # The old server of site 2 and the old gateways have read the file already.
-        cluster.file.write_text("compression = true\n" + cluster.file.read_text())
+        cluster.file.write_text('compression = "may-reveal-secrets"\n' + cluster.file.read_text())
         cluster.steward = NEW.steward
         for site in 1, 0:
             self.assertEqual(cluster.stop_server(site, 0), 0)

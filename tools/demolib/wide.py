@@ -62,9 +62,9 @@ def start_steward(cluster: Cluster, relay: Relay) -> Entrances:
 
 
 def make_cluster(steward: Path, directory: str, protocol: str) -> Cluster:
-    """It compresses the traffic between sites, as a cluster from `steward init` does."""
+    """It compresses the traffic between sites, unlike a cluster from `steward init`."""
     return Cluster(steward, tempfile.mkdtemp(dir=directory), protocol, "pbft", sites=SITES, shaped=False,
-                   top=["compression = true"],
+                   top=['compression = "may-reveal-secrets"'],
                    topology=[f'wide_latency = "{LATENCY_MS}ms"', f'wide_rate = "{MBITS}Mbit/s"'])
 
 

@@ -47,10 +47,12 @@ Result<std::string> cluster_text(const InitFlags& flags) {
   if (!flags.file.empty()) {
     const auto file = config::load_cluster_file(flags.file);
     if (!file) return file.error();
+    if (file->local.compression == config::Compression::kIgnored) {
+      process::remark("warning: {}: {}\n", flags.file, config::kIgnoredCompression);
+    }
     const std::string text = config::to_toml_for_new_cluster(*file);
-    const std::optional<bool> stated = file->local.compression;
-    if (!stated.has_value() && file->config.sites.size() == 1) return text;
-    return fmt::format("compression = {}\n{}", stated.value_or(true), text);
+    if (!file->local.compresses()) return text;
+    return fmt::format("compression = \"{}\"\n{}", config::kRiskyCompression, text);
   }
   NewCluster cluster = flags.cluster;
   while (flags.cluster.sites.empty()) {
@@ -219,7 +221,7 @@ void tell_of_metrics(const InitFlags& flags, const ClusterConfig& config, const 
 
 void tell_of_compression(const std::string& text) {
   const auto file = config::parse_cluster_file(text, "");
-  if (!file || !file->local.compression.value_or(false)) return;
+  if (!file || !file->local.compresses()) return;
   fmt::print(
       "Traffic between sites is compressed. Someone who can both write values and watch\n"
       "those links may learn secrets from its length; see steward-fault-model(7). To turn it\n"

@@ -91,7 +91,6 @@ Result<std::string> cluster_file_of(const NewCluster& cluster) {
       cluster.name, site_faults);
   // Only a cluster that works without one of its sites can readmit it.
   if (site_faults > 0) file += "recovery = \"epoch\"\n";
-  if (cluster.sites.size() > 1) file += "compression = true\n";
   Addresses addresses(cluster.port);
   std::uint32_t gateway_port = cluster.gateway_port;
   for (const std::string& site : cluster.sites) {
