@@ -94,7 +94,7 @@ void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query
     return box_.count(counters::kQuorumReadRefused);
   }
   if (const auto wait = wire::SignalWait::of(query.id()); wait && wire::is_probe(query)) {
-    signal_waiters_.add(query.client(), {connection, *wait});
+    signal_waiters_.add({connection, *wait});
     return answer_signals();
   }
   // A probe that overtook reads would say that they were dropped.

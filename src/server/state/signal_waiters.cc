@@ -4,13 +4,16 @@
 
 namespace steward::state {
 
-void SignalWaiters::add(const Bytes& client, Waiter waiter) {
+void SignalWaiters::add(Waiter waiter) {
   OfSignal& all = signals_[waiter.wait.signal];
-  std::deque<Waiter>& own = all.by_client[client];
-  std::erase_if(own, [&](const Waiter& one) { return one.connection == waiter.connection; });
-  if (own.size() == kMaxOfClient) own.pop_front();
-  own.push_back(waiter);
+  std::uint64_t& turn = all.turns[waiter.connection];
+  all.by_turn.erase(turn);
+  turn = ++last_turn_;
+  all.by_turn.emplace(turn, waiter);
   all.lowest = std::min(all.lowest, waiter.wait.at_least);
+  if (all.by_turn.size() <= kMaxWaiters) return;
+  all.turns.erase(all.by_turn.begin()->second.connection);
+  all.by_turn.erase(all.by_turn.begin());
 }
 
 std::vector<SignalWaiters::Waiter> SignalWaiters::take_reached(wire::Signal signal,
@@ -19,16 +22,16 @@ std::vector<SignalWaiters::Waiter> SignalWaiters::take_reached(wire::Signal sign
   OfSignal& all = signals_[signal];
   if (value < all.lowest) return reached;
   all.lowest = UINT64_MAX;
-  for (auto& [client, own] : all.by_client) {
-    std::erase_if(own, [&](const Waiter& one) {
-      if (one.wait.at_least > value) {
-        all.lowest = std::min(all.lowest, one.wait.at_least);
-        return false;
-      }
-      reached.push_back(one);
-      return true;
-    });
-  }
+  std::erase_if(all.by_turn, [&](const auto& entry) {
+    const Waiter& one = entry.second;
+    if (one.wait.at_least > value) {
+      all.lowest = std::min(all.lowest, one.wait.at_least);
+      return false;
+    }
+    reached.push_back(one);
+    all.turns.erase(one.connection);
+    return true;
+  });
   return reached;
 }
 

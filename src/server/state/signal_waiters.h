@@ -4,11 +4,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <vector>
 
-#include "common/bytes.h"
 #include "server/step/output.h"
 #include "wire/signals.h"
 
@@ -16,9 +14,9 @@ namespace steward::state {
 
 class SignalWaiters {
  public:
-  // For each client key and signal. It exceeds the connections that a key may have, so the request
-  // that makes room is usually that of a closed one.
-  static constexpr std::size_t kMaxOfClient = 64;
+  // For each signal, this holds 1,000 gateways of every site. The oldest request makes room. It is
+  // that of a closed connection, because clients repeat theirs every T0.
+  static constexpr std::size_t kMaxWaiters = 1 << 15;
 
   struct Waiter {
     step::ConnectionId connection = 0;
@@ -26,17 +24,19 @@ class SignalWaiters {
   };
 
   // It replaces the connection's earlier request for the same signal.
-  void add(const Bytes& client, Waiter waiter);
+  void add(Waiter waiter);
   // Removes and returns those whose wait this value ends. It is cheap if there are none.
   std::vector<Waiter> take_reached(wire::Signal signal, std::uint64_t value);
 
  private:
   struct OfSignal {
-    std::map<Bytes, std::deque<Waiter>> by_client;
+    std::map<std::uint64_t, Waiter> by_turn;
+    std::map<step::ConnectionId, std::uint64_t> turns;
     std::uint64_t lowest = UINT64_MAX;  // Nobody waits for less.
   };
 
   std::map<wire::Signal, OfSignal> signals_;
+  std::uint64_t last_turn_ = 0;
 };
 
 }  // namespace steward::state

@@ -7,23 +7,30 @@ namespace {
 
 TEST(SignalWaiters, AConnectionWaitsForItsLatestValueOfEachSignal) {
   SignalWaiters waiters;
-  waiters.add("key", {1, {wire::Signal::kMessages, 3}});
-  waiters.add("key", {1, {wire::Signal::kMessages, 5}});
-  waiters.add("key", {1, {wire::Signal::kPermissions, 1}});
+  waiters.add({1, {wire::Signal::kMessages, 3}});
+  waiters.add({1, {wire::Signal::kMessages, 5}});
+  waiters.add({1, {wire::Signal::kPermissions, 1}});
   EXPECT_TRUE(waiters.take_reached(wire::Signal::kMessages, 4).empty());
   EXPECT_EQ(waiters.take_reached(wire::Signal::kMessages, 5).size(), 1U);
   EXPECT_TRUE(waiters.take_reached(wire::Signal::kMessages, 6).empty());
   EXPECT_EQ(waiters.take_reached(wire::Signal::kPermissions, 1).size(), 1U);
 }
 
-TEST(SignalWaiters, AKeyDisplacesOnlyItsOwnRequests) {
+TEST(SignalWaiters, AThousandGatewaysAreAllTold) {
   SignalWaiters waiters;
-  waiters.add("calm", {1, {wire::Signal::kMessages, 1}});
-  for (step::ConnectionId id = 2; id < 200; ++id) {
-    waiters.add("flood", {id, {wire::Signal::kMessages, 2}});
+  for (step::ConnectionId id = 1; id <= 1000; ++id) waiters.add({id, {wire::Signal::kMessages, 1}});
+  EXPECT_EQ(waiters.take_reached(wire::Signal::kMessages, 1).size(), 1000U);
+}
+
+TEST(SignalWaiters, OnlyRequestsThatAreNotRepeatedMakeRoom) {
+  SignalWaiters waiters;
+  for (step::ConnectionId id = 2; id < SignalWaiters::kMaxWaiters + 100; ++id) {
+    if (id == 2 || id == 1000) waiters.add({1, {wire::Signal::kMessages, 1}});
+    waiters.add({id, {wire::Signal::kMessages, 2}});
   }
   EXPECT_EQ(waiters.take_reached(wire::Signal::kMessages, 1).size(), 1U);
-  EXPECT_EQ(waiters.take_reached(wire::Signal::kMessages, 2).size(), SignalWaiters::kMaxOfClient);
+  EXPECT_EQ(waiters.take_reached(wire::Signal::kMessages, 2).size(),
+            SignalWaiters::kMaxWaiters - 1);
 }
 
 }  // namespace
