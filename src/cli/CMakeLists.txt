@@ -27,6 +27,7 @@ add_library(steward_verbs OBJECT
   status/clock_status.cc status/epoch_status.cc status/health.cc status/key_shares.cc
   status/reach.cc status/readmission_status.cc status/record_status.cc status/recovery_status.cc
   status/server_lists.cc status/slowness.cc status/status.cc status/status_table.cc
+  status/refused_clients.cc
   status/stored.cc status/stuck_status.cc
   acl/acl_file.cc acl/file_passwords.cc acl/load_order.cc acl/redis_commands.cc
   acl/password_receipts.cc
@@ -73,6 +74,7 @@ steward_test(cli
     status/key_shares.cc status/key_shares_test.cc status/reach.cc status/reach_test.cc
     status/record_status.cc status/recovery_status.cc status/recovery_status_test.cc
     status/slowness.cc status/slowness_test.cc
+    status/refused_clients.cc status/refused_clients_test.cc
     status/clock_status.cc status/clock_status_test.cc
     status/stuck_status.cc status/stuck_status_test.cc
     client/renumbered_status.cc client/renumbered_status_test.cc

@@ -82,6 +82,7 @@ Status Asker::Impl::open(const Target& target, Line& line) {
   std::tie(channel.server_key, channel.host, channel.port) = target;
   channel.seed = options_.seed;
   channel.is_guest = options_.is_guest;
+  channel.replies = kNoReply;
   channel.max_queue_bytes = options_.max_queue_bytes;
   ClientChannelCallbacks callbacks;
   callbacks.on_up = [this, &line, server = channel.server_key] {

@@ -60,7 +60,7 @@ Result<std::unique_ptr<ClientChannel>> ClientChannel::open(asio::io_context& con
                                                            ClientChannelOptions options,
                                                            ClientChannelCallbacks callbacks) {
   TlsOptions tls_options;
-  if (options.is_guest) tls_options.process = kGuestProcess;
+  tls_options.process = options.is_guest ? kGuestProcess : options.replies;
   auto tls = TlsContext::make(
       TlsRole::kClient, options.seed,
       [expected = options.server_key](BytesView key) { return key == expected; }, tls_options);

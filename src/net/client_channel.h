@@ -9,6 +9,7 @@
 #include "common/bytes.h"
 #include "common/result.h"
 #include "common/time.h"
+#include "net/reply_tag.h"
 
 namespace boost::asio {
 class io_context;
@@ -26,6 +27,7 @@ struct ClientChannelOptions {
   // The key is a server's and the connection is not that server's link, or it is a client's that
   // the other side has refused.
   bool is_guest = false;
+  ReplyTag replies = kEveryReply;  // It does not apply to a guest.
 };
 
 // On the thread that runs the io_context. They must not destroy the channel.
@@ -39,8 +41,9 @@ struct ClientChannelCallbacks {
 // Whether this reason of `on_down` says that the server has not accepted the own key.
 bool is_refusal(const std::string& reason);
 
-// Connects, and again after every loss, with a pause that grows from 50 ms to 2 s. Everything,
-// construction and destruction too, on the thread that runs the io_context, or while none does.
+// Connects, and again after every loss, with a pause that grows from 50 ms to 2 s, or is up to
+// 10 s if the server has no room (no_room.h). Everything, construction and destruction too, on the
+// thread that runs the io_context, or while none does.
 class ClientChannel {
  public:
   static Result<std::unique_ptr<ClientChannel>> open(boost::asio::io_context& context,

@@ -1,10 +1,15 @@
 #include "net/client_channel.h"
 
 #include <gtest/gtest.h>
+#include <linux/filter.h>
 #include <openssl/ssl.h>
 
+#include <array>
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 
+#include "net/dialer.h"
+#include "net/no_room.h"
 #include "net/test_cluster.h"
 #include "wire/limits.h"
 
@@ -34,6 +39,7 @@ class TestClient {
     }
     return condition();
   }
+  void run_for(Duration time) { context_.run_for(time); }
   bool connects() {
     return eventually([&] { return channel_->connected(); });
   }
@@ -149,36 +155,134 @@ TEST(ClientChannel, TheQueueIsBounded) {
   EXPECT_TRUE(client.send("small"));
 }
 
-TEST(ClientSessions, OneClientsOldestConnectionGivesWay) {
-  const TestCluster cluster({1});
+TEST(ClientSessions, BeyondTheLimitClientsAreToldWhyAndPause) {
+  TestCluster cluster({1});
+  cluster.directory.client_names = {"shop"};
   auto options = cluster.options(kServer);
-  options.max_connections_per_client = 2;
+  options.room = {.clients = 1};
+  TestServer server(options);
+  TestClient first(cluster, cluster.client_seed);
+  ASSERT_TRUE(first.connects());
+  TestClient second(cluster, cluster.client_seed);
+  ASSERT_TRUE(second.eventually([&] { return !second.reasons.empty(); }));
+  EXPECT_NE(second.reasons[0].find("at most 1 connections"), std::string::npos)
+      << second.reasons[0];
+  EXPECT_FALSE(is_refusal(second.reasons[0]));
+  second.run_for(8 * kFirstBackoff);
+  EXPECT_EQ(second.reasons.size(), 1U);
+  EXPECT_EQ(second.ups, 0);
+  EXPECT_EQ(server.clients_closed(), 0);
+  const LinksStats stats = server.links().stats();
+  EXPECT_EQ(stats.clients, 1U);
+  EXPECT_EQ(stats.refused_connections, 1U);
+  ASSERT_EQ(stats.refused_clients.size(), 1U);
+  EXPECT_EQ(stats.refused_clients[0].client(), "shop");
+}
+
+TEST(ClientSessions, OneKeyShutsOutNeitherAnotherNorAnOperator) {
+  TestCluster cluster({1});
+  const Bytes other_seed(kSeedBytes, 'O');
+  const Bytes operator_seed(kSeedBytes, 'P');
+  cluster.directory.operators = {public_key_of_seed(operator_seed).value()};
+  cluster.directory.clients.push_back(cluster.directory.operators[0]);
+  cluster.directory.clients.push_back(public_key_of_seed(other_seed).value());
+  auto options = cluster.options(kServer);
+  options.room = {.clients = 2};
   TestServer server(options);
   TestClient first(cluster, cluster.client_seed);
   ASSERT_TRUE(first.connects());
   TestClient second(cluster, cluster.client_seed);
   ASSERT_TRUE(second.connects());
-  TestClient third(cluster, cluster.client_seed);
-  ASSERT_TRUE(third.connects());
-  EXPECT_TRUE(eventually([&] { return server.links().stats().clients == 2; }));
+  TestClient other(cluster, other_seed);
+  ASSERT_TRUE(other.connects());
+  ASSERT_TRUE(second.eventually([&] { return !second.reasons.empty(); }));
+  EXPECT_TRUE(is_no_room(second.reasons[0])) << second.reasons[0];
+  TestClient chief(cluster, operator_seed);
+  ASSERT_TRUE(chief.connects());
   EXPECT_EQ(server.clients_closed(), 1);
-  EXPECT_TRUE(first.eventually([&] { return !first.reasons.empty(); }));
 }
 
-TEST(ClientSessions, BeyondTheLimitClientsAreRefused) {
-  TestCluster cluster({1});
-  const Bytes other_seed(kSeedBytes, 'O');
-  cluster.directory.clients.push_back(public_key_of_seed(other_seed).value());
+TEST(ClientSessions, ConnectionsYieldWhenOtherFilesGrow) {
+  const TestCluster cluster({1});
+  std::atomic<std::size_t> open = 10;
   auto options = cluster.options(kServer);
-  options.max_clients = 1;
+  options.call_interval = 5ms;
+  options.count_files = [&open] { return OpenFiles{1000, open}; };
   TestServer server(options);
-  TestClient first(cluster, cluster.client_seed);
-  ASSERT_TRUE(first.connects());
-  TestClient second(cluster, other_seed);
-  ASSERT_TRUE(second.eventually([&] { return second.reasons.size() >= 2; }));
-  EXPECT_EQ(second.ups, 0);
-  EXPECT_EQ(server.links().stats().clients, 1U);
-  EXPECT_GE(server.links().stats().refused_connections, 2U);
+  std::vector<std::unique_ptr<TestClient>> clients;
+  for (int i = 0; i < 6; ++i) {
+    clients.push_back(std::make_unique<TestClient>(cluster, cluster.client_seed));
+    ASSERT_TRUE(clients.back()->connects());
+  }
+  open = 900;
+  EXPECT_TRUE(eventually([&] { return server.clients_closed() == 2; }));
+  EXPECT_EQ(server.links().stats().refused_clients.at(0).refusal().limit(), wire::LIMIT_OPEN_FILES);
+}
+
+TEST(ClientSessions, TheServerLearnsWhichRepliesAClientWants) {
+  const TestCluster cluster({1});
+  TestServer server(cluster.options(kServer));
+  const ReplyTag tag = reply_tag_of(Bytes(16, '\xff'));
+  TestClient client({.host = "127.0.0.1",
+                     .port = cluster.port(kServer),
+                     .server_key = cluster.directory.sites[0].servers[0],
+                     .seed = cluster.client_seed,
+                     .replies = tag});
+  ASSERT_TRUE(client.connects());
+  EXPECT_EQ(server.tags(), std::vector{tag});
+}
+
+// A client that the test drives step by step, over a blocking socket.
+struct RawClient {
+  explicit RawClient(const TestCluster& cluster)
+      : context(TlsContext::make(TlsRole::kClient, cluster.client_seed, [](BytesView) {
+                  return true;
+                }).value()) {
+    socket.connect(cluster.port(kServer));
+    SSL_set_fd(session.get(), socket.fd());
+  }
+  bool is_greeted() const {
+    Bytes greeting(4, 'x');
+    return SSL_connect(session.get()) == 1 && SSL_read(session.get(), greeting.data(), 4) == 4;
+  }
+
+  std::shared_ptr<const TlsContext> context;
+  RawSocket socket;
+  std::unique_ptr<SSL, void (*)(SSL*)> session{context->new_session(), SSL_free};
+};
+
+TEST(ClientSessions, IdleConnectionsDoNotEndAHandshakeThatHasBegun) {
+  const TestCluster cluster({1});
+  auto options = cluster.options(kServer);
+  options.room = {.clients = 8, .handshakes = 8};
+  options.handshake_limit = 1000s;
+  TestServer server(options);
+  const RawClient slow(cluster);
+  // It sends its first message, and does not see the answer until its socket is put back.
+  SSL_set0_rbio(slow.session.get(), BIO_new(BIO_s_mem()));
+  ASSERT_EQ(SSL_get_error(slow.session.get(), SSL_connect(slow.session.get())),
+            SSL_ERROR_WANT_READ);
+  char first = 0;
+  ASSERT_EQ(::recv(slow.socket.fd(), &first, 1, MSG_PEEK), 1);
+  std::array<RawSocket, 30> idle;
+  for (RawSocket& one : idle) one.connect(cluster.port(kServer));
+  ASSERT_TRUE(eventually([&] { return server.links().stats().refused_connections == 23; }));
+  ASSERT_EQ(SSL_set_rfd(slow.session.get(), slow.socket.fd()), 1);
+  EXPECT_TRUE(slow.is_greeted());
+}
+
+TEST(DeadClients, LoseTheirPlaces) {
+  const TestCluster cluster({1});
+  TestServer server(cluster.options(kServer));
+  const RawClient client(cluster);
+  ASSERT_TRUE(client.is_greeted());
+  // Its socket now drops every packet, as a machine without power does.
+  sock_filter drop{BPF_RET | BPF_K, 0, 0, 0};
+  const sock_fprog filter{1, &drop};
+  ASSERT_EQ(::setsockopt(client.socket.fd(), SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter),
+            0);
+  const auto is_gone = [&] { return server.clients_closed() == 1; };
+  EXPECT_TRUE(eventually(is_gone) || eventually(is_gone));
 }
 
 TEST(ClientSessions, AClientThatDoesNotReadIsCutOff) {

@@ -5,8 +5,16 @@
 #include <vector>
 
 #include "common/log.h"
+#include "net/no_room.h"
 
 namespace steward::net {
+namespace {
+
+Duration steady_time() {
+  return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
+}
+
+}  // namespace
 
 class ClientSessions::Session final : private Connection::Owner {
  public:
@@ -44,25 +52,54 @@ ClientSessions::ClientSessions(const LinksOptions& options, const LinksCallbacks
 
 ClientSessions::~ClientSessions() = default;
 
+void ClientSessions::set_room(const ConnectionRoom& room) {
+  std::unique_lock lock(mutex_);
+  const auto surplus = places_.resize(room, steady_time());
+  lock.unlock();
+  for (const ClientPlaces::Refused& refused : surplus) displace(refused);
+}
+
 void ClientSessions::admit(ConnectionPtr connection) {
-  make_room_for(connection->peer_key(), options_.max_connections_per_client);
-  if (count_ >= options_.max_clients) {
-    ++refused_;
-    log_.warning("refused a client at " + connection->remote() + ": " + std::to_string(count_) +
-                 " are connected already");
-    connection->close();
-    return;
-  }
   Bytes key = connection->peer_key();
-  add(std::move(connection), std::move(key));
+  const ClientConnectionId id = ++last_id_;
+  std::unique_lock lock(mutex_);
+  const auto refused = places_.add(id, key, options_.directory->is_operator(key), steady_time());
+  lock.unlock();
+  if (refused && refused->id == id) return turn_away(*connection, refused->why);
+  if (refused) displace(*refused);
+  add(id, std::move(connection), std::move(key));
   ++count_;
 }
 
+void ClientSessions::turn_away(Connection& connection, const wire::ConnectionRefusal& why) {
+  ++refused_;
+  room_log_.warning(fmt::format("no room for client '{}' at {}: {}", name_of(connection.peer_key()),
+                                connection.remote(), describe_limit(why)));
+  connection.close_after(no_room_frame(why));
+}
+
+void ClientSessions::displace(const ClientPlaces::Refused& refused) {
+  turn_away(sessions_.at(refused.id)->connection(), refused.why);
+  end(refused.id);
+}
+
+std::string ClientSessions::name_of(const Bytes& key) const {
+  const std::vector<Bytes>& keys = options_.directory->clients;
+  return options_.directory->client_name(
+      static_cast<std::size_t>(std::ranges::find(keys, key) - keys.begin()));
+}
+
+std::vector<wire::RefusedClients> ClientSessions::lately_refused() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<wire::RefusedClients> all = places_.lately_refused(steady_time());
+  for (wire::RefusedClients& one : all) one.set_client(name_of(one.client()));
+  return all;
+}
+
 void ClientSessions::admit_guest(ConnectionPtr connection) {
-  constexpr std::size_t kMostOfOneGuest = 4;
   Bytes key = connection->peer_key();
-  make_room_for(key, kMostOfOneGuest);
-  guests_.insert(add(std::move(connection), std::move(key)));
+  make_room_for_guest(key);
+  guests_.insert(add(++last_id_, std::move(connection), std::move(key)));
 }
 
 void ClientSessions::admit_unknown_guest(ConnectionPtr connection) {
@@ -73,7 +110,7 @@ void ClientSessions::admit_unknown_guest(ConnectionPtr connection) {
   connection->limit_frames(limits.frame_bytes);
   const bool is_disabled = limits.disabled_clients.contains(connection->peer_key());
   Bytes key = is_disabled ? connection->peer_key() : Bytes(kUnknownGuest);
-  const ClientConnectionId id = add(std::move(connection), std::move(key));
+  const ClientConnectionId id = add(++last_id_, std::move(connection), std::move(key));
   guests_.insert(id);
   unknown_.emplace(id, 0);
 }
@@ -91,11 +128,11 @@ void ClientSessions::begin_interval() {
     if (++intervals > options_.unknown_guests->intervals_of_connection) expired.push_back(id);
   }
   for (const ClientConnectionId id : expired) end(id);
+  for (const auto& [id, session] : sessions_) session->connection().free_idle_buffer();
 }
 
-ClientConnectionId ClientSessions::add(ConnectionPtr connection, Bytes key) {
-  const ClientConnectionId id = ++last_id_;
-  callbacks_.on_client_open(id, key);
+ClientConnectionId ClientSessions::add(ClientConnectionId id, ConnectionPtr connection, Bytes key) {
+  callbacks_.on_client_open(id, key, connection->peer_process());
   sessions_.emplace(id,
                     std::make_unique<Session>(*this, id, std::move(connection), std::move(key)));
   return id;
@@ -114,15 +151,16 @@ void ClientSessions::on_frame(ClientConnectionId from, const Bytes& key, Bytes f
   callbacks_.on_client_frame(from, key, std::move(frame));
 }
 
-// A client that comes back again and again without closing must not use up everybody's places.
-void ClientSessions::make_room_for(const Bytes& key, std::size_t most) {
+// A guest that comes back again and again without closing must not use up the descriptors.
+void ClientSessions::make_room_for_guest(const Bytes& key) {
+  constexpr std::size_t kMostOfOneGuest = 4;
   std::size_t same = 0;
   ClientConnectionId oldest = 0;
-  for (const auto& [id, session] : sessions_) {
-    if (session->connection().peer_key() != key) continue;
+  for (const ClientConnectionId id : guests_) {
+    if (sessions_.at(id)->connection().peer_key() != key) continue;
     if (same++ == 0) oldest = id;
   }
-  if (same >= most) {
+  if (same >= kMostOfOneGuest) {
     refuse(oldest, "the same client has made too many newer connections");
   }
 }
@@ -142,14 +180,14 @@ void ClientSessions::send(ClientConnectionId to, FramePtr frame) {
 void ClientSessions::keep_within_bounds() {
   sent_since_ = 0;
   while (true) {
-    std::map<Bytes, std::size_t> by_key;
     std::size_t all = 0;
-    for (const auto& [id, session] : sessions_) {
-      by_key[session->connection().peer_key()] += session->connection().held_bytes();
-      all += session->connection().held_bytes();
-    }
+    for (const auto& [id, session] : sessions_) all += session->connection().held_bytes();
     held_ = all;
     if (all <= options_.max_clients_bytes) return;
+    std::map<BytesView, std::size_t> by_key;
+    for (const auto& [id, session] : sessions_) {
+      by_key[session->connection().peer_key()] += session->connection().held_bytes();
+    }
     const auto most = std::ranges::max_element(sessions_, {}, [&by_key](const auto& entry) {
       const Connection& connection = entry.second->connection();
       return std::pair(by_key[connection.peer_key()], connection.held_bytes());
@@ -168,6 +206,10 @@ void ClientSessions::refuse(ClientConnectionId client, const std::string& reason
 
 void ClientSessions::end(ClientConnectionId client) {
   unknown_.erase(client);
+  {
+    const std::lock_guard lock(mutex_);
+    places_.remove(client);
+  }
   if (sessions_.erase(client) > guests_.erase(client)) --count_;
   callbacks_.on_client_closed(client);
 }

@@ -2,11 +2,15 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "net/client_places.h"
 #include "net/connection.h"
 #include "net/links.h"
 #include "net/occasional_log.h"
@@ -20,7 +24,9 @@ class ClientSessions {
   ClientSessions(const LinksOptions& options, const LinksCallbacks& callbacks);
   ~ClientSessions();
 
-  // Takes the connection over and greets it, or closes it when there are too many.
+  // It closes the connections that no longer fit. There is no room before the first call.
+  void set_room(const ConnectionRoom& room);
+  // Takes the connection over and greets it. Without room, it closes this one or another.
   void admit(ConnectionPtr connection);
   // The same for a server. Only the number of their keys bounds how many there are.
   void admit_guest(ConnectionPtr connection);
@@ -28,7 +34,7 @@ class ClientSessions {
   void admit_unknown_guest(ConnectionPtr connection);
   // These keys have become known, and connect again as guests.
   void end_unknown_guests(const std::set<Bytes>& keys);
-  void begin_interval();  // of the limits of unknown guests
+  void begin_interval();  // of the limits of unknown guests; it also frees idle buffers
 
   // Ends a client that lets too much pile up: it would wait for replies that never come.
   void send(ClientConnectionId to, FramePtr frame);
@@ -43,13 +49,17 @@ class ClientSessions {
   std::uint64_t count() const { return count_; }
   std::uint64_t refused() const { return refused_; }
   const Traffic& traffic() const { return *traffic_; }
+  std::vector<wire::RefusedClients> lately_refused() const;
 
  private:
   class Session;
 
-  ClientConnectionId add(ConnectionPtr connection, Bytes key);
+  ClientConnectionId add(ClientConnectionId id, ConnectionPtr connection, Bytes key);
+  void turn_away(Connection& connection, const wire::ConnectionRefusal& why);
+  void displace(const ClientPlaces::Refused& refused);
+  std::string name_of(const Bytes& key) const;
   void on_frame(ClientConnectionId from, const Bytes& key, Bytes frame);
-  void make_room_for(const Bytes& key, std::size_t most);
+  void make_room_for_guest(const Bytes& key);
   void end(ClientConnectionId client);
 
   const LinksOptions& options_;
@@ -63,7 +73,10 @@ class ClientSessions {
   std::size_t unknown_frames_ = 0;  // in this interval
   std::size_t unknown_bytes_ = 0;   // likewise
   ClientConnectionId last_id_ = 0;
+  mutable std::mutex mutex_;  // It guards `places_`, and is not held during callbacks.
+  ClientPlaces places_{{}};
   OccasionalLog log_;
+  OccasionalLog room_log_{std::chrono::minutes(1)};
   std::size_t sent_since_ = 0;  // that look
   std::atomic<std::uint64_t> held_ = 0;
   std::atomic<std::uint64_t> count_ = 0;

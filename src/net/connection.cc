@@ -8,6 +8,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 
+#include "net/no_room.h"
+
 namespace steward::net {
 namespace {
 
@@ -120,6 +122,9 @@ void Connection::on_read(const SocketError& error, std::size_t bytes) {
 }
 
 void Connection::deliver(Bytes frame) {
+  if (context_->role() == TlsRole::kClient) {
+    if (const auto reason = read_no_room(frame)) return fail(*reason);
+  }
   if (ready_) return owner_->on_frame(*this, std::move(frame));
   if (!frame.empty()) return fail("the other side does not greet");
   become_ready();
@@ -200,6 +205,21 @@ void Connection::fail(const std::string& reason) {
   close();
   owner->on_closed(*this, reason);
 }
+
+// Asio tries a write at once, before it waits for the socket.
+void Connection::close_after(Bytes frame) {
+  if (!std::exchange(writing_, true)) {
+    send(std::make_shared<const Bytes>(std::move(frame)));
+    flush();
+  }
+  close();
+}
+
+void Connection::free_idle_buffer() {
+  if (!writing_) Bytes().swap(write_buffer_);
+}
+
+bool Connection::has_spoken() { return BIO_number_read(SSL_get_rbio(stream_.native_handle())) > 0; }
 
 void Connection::close() {
   if (std::exchange(closed_, true)) return;

@@ -82,6 +82,14 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   // Drops what is queued. No callback comes after it.
   void close();
+  // It first hands this small frame to the kernel, unless others wait. It never waits for the other
+  // side, so the frame may be lost.
+  void close_after(Bytes frame);
+
+  // The buffer of an earlier write can have 256 KiB, which adds up over many connections.
+  void free_idle_buffer();
+  // Whether any byte has arrived, be it one of the handshake.
+  bool has_spoken();
 
   const Bytes& peer_key() const { return peer_key_; }
   std::uint64_t peer_process() const { return peer_process_; }  // net/tls_identity.h

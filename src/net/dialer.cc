@@ -2,6 +2,10 @@
 
 #include <algorithm>
 #include <boost/asio/connect.hpp>
+#include <random>
+#include <utility>
+
+#include "net/no_room.h"
 
 namespace steward::net {
 
@@ -91,7 +95,11 @@ void Dialer::on_closed(Connection& connection, const std::string& reason) {
   if (!was_up) ++failures_;
   const auto lived = std::chrono::steady_clock::now() - up_since_;
   if (was_up && lived >= kLastBackoff) backoff_ = kFirstBackoff;
-  again();
+  if (is_no_room(reason)) {
+    dial_within(kPauseWithoutRoom);
+  } else {
+    again();
+  }
   owner_.on_down(was_up, unsent, reason);
 }
 
@@ -100,9 +108,12 @@ void Dialer::attempt_failed(const std::string& reason) {
   owner_.on_down(false, {}, reason);
 }
 
-void Dialer::again() {
-  timer_.expires_after(backoff_);
-  backoff_ = std::min(2 * backoff_, kLastBackoff);
+void Dialer::again() { dial_within(std::exchange(backoff_, std::min(2 * backoff_, kLastBackoff))); }
+
+void Dialer::dial_within(Duration pause) {
+  std::random_device random;
+  timer_.expires_after(
+      Duration(std::uniform_int_distribution(pause.count() / 2, pause.count())(random)));
   timer_.async_wait([weak = weak_from_this()](const SocketError& error) {
     const auto self = weak.lock();
     if (self && !error && !self->stopped_) self->dial();

@@ -12,11 +12,14 @@ namespace steward::net {
 
 inline constexpr Duration kFirstBackoff = 50ms;
 inline constexpr Duration kLastBackoff = 2s;
+// Room rarely appears soon, and each attempt costs the server a handshake.
+inline constexpr Duration kPauseWithoutRoom = 10s;
 // The attempt goes on after this reason has been given.
 inline constexpr std::string_view kSlowLookup = "looking up the host name took too long";
 
 // Dials, and dials again after a pause that doubles with every failure, and with every connection
-// that does not live longer than that. On the io_context's thread.
+// that does not live longer than that. A random part of up to half of each pause is left out, so
+// that the clients of a restarted server do not all return at once. On the io_context's thread.
 class Dialer final : public std::enable_shared_from_this<Dialer>, private Connection::Owner {
  public:
   class Owner {
@@ -53,6 +56,7 @@ class Dialer final : public std::enable_shared_from_this<Dialer>, private Connec
   void on_reached(const boost::system::error_code& error);
   void attempt_failed(const std::string& reason);
   void again();
+  void dial_within(Duration pause);
 
   void on_ready(Connection& connection) override;
   void on_frame(Connection&, Bytes frame) override { owner_.on_frame(std::move(frame)); }

@@ -6,6 +6,7 @@
 #include <map>
 #include <mutex>
 #include <random>
+#include <utility>
 
 #include "common/log.h"
 #include "net/address_watch.h"
@@ -30,6 +31,9 @@ constexpr Duration kLongestPoll = 500us;
 
 // A server that is told that it runs twice says so again after so long.
 constexpr std::chrono::minutes kTwinPause{10};
+
+// The open files are counted again after so many call intervals.
+constexpr std::uint64_t kIntervalsOfFileCount = 10;
 
 // Tells this process from others with the same key. No secret.
 std::uint64_t draw_process() {
@@ -75,6 +79,7 @@ class Links::Impl final : private Listener::Owner {
         tls_options_{draw_process(), options_.renewal},
         on_twin_([this](ServerId by, const std::string& address) { told_of_twin(by, address); }),
         on_frame_([this](ServerId from, Bytes frame) { receive(from, std::move(frame)); }),
+        full_room_(options_.room.value_or(full_room(options_.config.sites.size()))),
         clients_(options_, callbacks_),
         asker_(context_, {options_.seed, true, callbacks_.on_answer}) {}
 
@@ -106,12 +111,14 @@ class Links::Impl final : private Listener::Owner {
   void on_authenticated(ConnectionPtr connection) override;
   void told_of_twin(ServerId by, const std::string& address);
   void call_peers();
+  void fit_room();
 
   const LinksOptions options_;
   const LinksCallbacks callbacks_;
   const TlsOptions tls_options_;
   const Peer::OnTwin on_twin_;
   const Peer::OnFrame on_frame_;
+  const ConnectionRoom full_room_;
   asio::io_context context_{1};
   ClientSessions clients_;
   Asker asker_;
@@ -124,6 +131,8 @@ class Links::Impl final : private Listener::Owner {
   std::unique_ptr<AddressWatch> address_watch_;
   asio::steady_timer call_timer_{context_};
   OccasionalLog twin_log_{kTwinPause};
+  std::uint64_t intervals_ = 0;
+  bool has_told_of_files_ = false;
   std::atomic<std::uint64_t> refused_ = 0;
   std::atomic<std::uint64_t> twin_notices_ = 0;
 
@@ -182,9 +191,9 @@ Status Links::Impl::listen() {
                                              address.port, acceptors.error().message)};
   }
   address_watch_ = std::make_unique<AddressWatch>(context_, address.host, *acceptors, "--listen");
-  listener_ = std::make_unique<Listener>(std::move(*acceptors), *tls, options_.handshake_limit,
-                                         options_.max_pending_handshakes,
-                                         static_cast<Listener::Owner&>(*this));
+  listener_ =
+      std::make_unique<Listener>(std::move(*acceptors), *tls, options_.handshake_limit,
+                                 full_room_.handshakes, static_cast<Listener::Owner&>(*this));
   return {};
 }
 
@@ -246,7 +255,23 @@ void Links::Impl::told_of_twin(ServerId by, const std::string& address) {
                   label(options_.self), label(by), address));
 }
 
+// Storage opens more files as the data grows, and connections have to yield to it.
+void Links::Impl::fit_room() {
+  const OpenFiles files = options_.count_files();
+  const ConnectionRoom room =
+      room_within(full_room_, files, clients_.count() + listener_->pending());
+  listener_->set_max_pending(room.handshakes);
+  clients_.set_room(room);
+  if (!room.is_cut_by_files || room.clients >= kClientsPerSite) return;
+  if (std::exchange(has_told_of_files_, true)) return;
+  log::warning(
+      "the limit of {} open files leaves room for only {} connections of clients, instead of {}: "
+      "raise `ulimit -n` (with systemd: LimitNOFILE)",
+      files.limit, room.clients, full_room_.clients);
+}
+
 void Links::Impl::call_peers() {
+  if (intervals_++ % kIntervalsOfFileCount == 0) fit_room();
   for (const auto& [id, peer] : peers_) {
     peer->tick();
     if (id.site == options_.self.site) continue;
@@ -367,6 +392,7 @@ LinksStats Links::Impl::stats() const {
   stats.client_bytes_out = clients_.traffic().bytes_out;
   stats.refused_connections += refused_ + clients_.refused() + listener_->failed_handshakes();
   stats.twin_notices = twin_notices_;
+  stats.refused_clients = clients_.lately_refused();
   return stats;
 }
 

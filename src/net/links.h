@@ -29,11 +29,14 @@
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "net/bodies/body_exchange.h"
+#include "net/connection_room.h"
 #include "net/key_renewal.h"
 #include "net/link_meter.h"
 #include "net/link_word.h"
 #include "net/pollable.h"
+#include "net/reply_tag.h"
 #include "steward/cluster_config.h"
+#include "wire/client.pb.h"
 
 namespace steward::net {
 
@@ -65,9 +68,9 @@ struct LinksOptions {
   std::optional<std::size_t> max_peer_queue_bytes;
   std::size_t max_client_queue_bytes = 32 << 20;  // a client that lets more pile up is cut off
   std::size_t max_clients_bytes = 128 << 20;      // of all, with what has come of their frames
-  std::size_t max_clients = 256;                  // connections
-  std::size_t max_connections_per_client = 16;    // with one key; the oldest gives way
-  std::size_t max_pending_handshakes = 128;
+  // The default is full_room(). The limit on open files can lower either.
+  std::optional<ConnectionRoom> room;
+  std::function<OpenFiles()> count_files = count_open_files;
   Duration handshake_limit{5'000'000};
   Duration call_interval{1'000'000};  // other servers are asked so often whether they are there
   Duration patience{4'000'000};       // one that says nothing for so long is not heard any more
@@ -83,7 +86,7 @@ struct LinksOptions {
 struct LinksCallbacks {
   std::function<void(ServerId from, Bytes frame)> on_server_frame;
   // Before the client learns of it, so that whatever it has asked for elsewhere can be answered.
-  std::function<void(ClientConnectionId, const Bytes& public_key)> on_client_open;
+  std::function<void(ClientConnectionId, const Bytes& public_key, ReplyTag)> on_client_open;
   std::function<void(ClientConnectionId, const Bytes& public_key, Bytes frame)> on_client_frame;
   std::function<void(ClientConnectionId)> on_client_closed;
   std::function<void(const Bytes& server, Bytes frame)> on_answer = {};  // to Links::ask
@@ -130,6 +133,7 @@ struct LinksStats {
   std::uint64_t refused_connections = 0;  // not authenticated, garbage, or over a limit
   std::uint64_t twins = 0;                // times that another server was found to run twice
   std::uint64_t twin_notices = 0;         // that others gave: another server runs with our key
+  std::vector<wire::RefusedClients> refused_clients;  // as in ClientPlaces, but with names
 };
 
 // Whether this machine could listen there now. The port 0 stands for any.

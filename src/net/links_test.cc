@@ -159,7 +159,7 @@ TEST(Links, GarbageAndSilenceAreClosedAndCounted) {
 TEST(Links, ManyHalfOpenConnectionsDoNotLockOutAPeer) {
   const TestCluster cluster({2});
   auto options = cluster.options(kA);
-  options.max_pending_handshakes = 8;
+  options.room = {.handshakes = 8};
   TestServer a(options);
   std::vector<std::unique_ptr<RawSocket>> silent;
   for (int i = 0; i < 50; ++i) {

@@ -50,13 +50,25 @@ void Listener::accept(Door& door) {
   });
 }
 
+void Listener::set_max_pending(std::size_t most) {
+  max_pending_ = most;
+  while (pending_.size() > max_pending_) drop_one();
+}
+
+// The oldest of the larger group gives way, so idle connections cannot end a handshake that has
+// begun, and stalled handshakes cannot end a connection whose first bytes are on the way.
+void Listener::drop_one() {
+  const auto spoken = std::ranges::count_if(pending_, &Connection::has_spoken);
+  const bool most_have_spoken = 2 * spoken > std::ssize(pending_);
+  const auto oldest = std::ranges::find(pending_, most_have_spoken, &Connection::has_spoken);
+  const ConnectionPtr dropped = *oldest;
+  pending_.erase(oldest);
+  dropped->close();
+  count_failure(*dropped, "too many connections wait to be authenticated");
+}
+
 void Listener::admit(tcp::socket socket) {
-  if (pending_.size() >= max_pending_) {
-    const ConnectionPtr oldest = pending_.front();
-    pending_.pop_front();
-    oldest->close();
-    count_failure(*oldest, "too many connections wait to be authenticated");
-  }
+  if (pending_.size() >= max_pending_) drop_one();
   ConnectionPtr connection = make_connection(std::move(socket), tls_);
   if (!connection) return;
   pending_.push_back(connection);

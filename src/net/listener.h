@@ -24,7 +24,7 @@ class Listener final : private Connection::Owner {
     ~Owner() = default;
   };
 
-  // `max_pending` connections may be in their handshake; the oldest gives way to a new one, so that
+  // `max_pending` connections may be in their handshake; an old one gives way to a new one, so that
   // somebody who only holds connections open does not lock out those who mean it.
   Listener(std::vector<tcp::acceptor> acceptors, std::shared_ptr<const TlsContext> tls,
            Duration handshake_limit, std::size_t max_pending, Owner& owner);
@@ -32,6 +32,8 @@ class Listener final : private Connection::Owner {
 
   void start();
   void close();
+  void set_max_pending(std::size_t most);  // It must be positive.
+  std::size_t pending() const { return pending_.size(); }
 
   // Connections that ended before they were authenticated.
   std::uint64_t failed_handshakes() const { return failed_.load(); }
@@ -44,6 +46,7 @@ class Listener final : private Connection::Owner {
 
   void accept(Door& door);
   void admit(tcp::socket socket);
+  void drop_one();
   void count_failure(const Connection& connection, const std::string& reason);
 
   void on_ready(Connection& connection) override;

@@ -130,8 +130,9 @@ class TestServer {
       const std::lock_guard lock(mutex_);
       frames_[from].push_back(std::move(frame));
     };
-    callbacks.on_client_open = [this](ClientConnectionId id, const Bytes& key) {
+    callbacks.on_client_open = [this](ClientConnectionId id, const Bytes& key, ReplyTag tag) {
       const std::lock_guard lock(mutex_);
+      tags_.push_back(tag);
       clients_.insert(id);
       client_keys_.insert(key);
     };
@@ -173,6 +174,10 @@ class TestServer {
     const std::lock_guard lock(mutex_);
     return clients_;
   }
+  std::vector<ReplyTag> tags() const {
+    const std::lock_guard lock(mutex_);
+    return tags_;
+  }
   int clients_closed() const {
     const std::lock_guard lock(mutex_);
     return clients_closed_;
@@ -196,6 +201,7 @@ class TestServer {
   std::vector<Bytes> client_frames_;
   std::set<Bytes> client_keys_;
   std::set<ClientConnectionId> clients_;
+  std::vector<ReplyTag> tags_;
   int clients_closed_ = 0;
   std::unique_ptr<Links> links_;
   std::optional<PollingThread> poller_;  // last: it uses the above

@@ -14,6 +14,7 @@
 #include "cli/status/readmission_status.h"
 #include "cli/status/record_status.h"
 #include "cli/status/recovery_status.h"
+#include "cli/status/refused_clients.h"
 #include "cli/status/server_lists.h"
 #include "cli/status/stuck_status.h"
 #include "wire/offence.h"
@@ -480,6 +481,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
                       judge_sites(epoch, statuses, reach),
                       find_other_epochs(epoch, statuses),
                       find_twins(epoch, statuses),
+                      find_refused_clients(epoch, statuses),
                       find_different(epoch, statuses),
                       find_diverged(epoch, holders, health.diverged),
                       find_accused(epoch, voters, health.faulty),

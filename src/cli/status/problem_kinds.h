@@ -43,6 +43,11 @@ inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({
      .sentence = "server {} has not been heard by {} for {}",
      .excerpt = "has not been heard by",
      .remedy = "Check the network, the firewalls and the servers' addresses."},
+    {.code = "clients_refused",
+     .sentence = "{}{} {} no room for further connections of {} ({} are open): {}",
+     .excerpt = "no room for further connections",
+     .remedy =
+         "Follow the advice in the line, and see [many gateways](keys.md#run-many-gateways)."},
 
     // Updates are not ordered or not answered.
     {.code = "site_cannot_order",

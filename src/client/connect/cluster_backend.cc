@@ -18,6 +18,7 @@
 #include "crypto/secret.h"
 #include "net/asker.h"
 #include "net/client_channel.h"
+#include "net/no_room.h"
 #include "protocol/epochs/disabled_clients.h"
 #include "protocol/epochs/peer_labels.h"
 #include "wire/pack.h"
@@ -54,10 +55,10 @@ ClusterBackendOptions with_chain(ClusterBackendOptions options) {
   return options;
 }
 
-client::Options client_options(const ClusterBackendOptions& options) {
+client::Options client_options(const ClusterBackendOptions& options, const Bytes& origin) {
   client::Options out = client::options_for(options.config, options.site);
   out.client = options.signer->public_key();
-  out.origin = Bytes(crypto::SecretBytes::random(wire::kOriginBytes).view());
+  out.origin = origin;
   out.read_receipt = client::receipt_reader(options.config, options.site, options.directory);
   out.epoch_start = options.chain->current().initial_state().position();
   out.epoch = options.chain->current().number;
@@ -82,7 +83,7 @@ class ClusterBackend::Impl {
         options_(with_chain(std::move(options))),
         domain_(wire::domain_of(*options_.directory, options_.config.epoch)),
         servers_(client::servers_for(options_.config, options_.site)),
-        client_(client_options(options_)),
+        client_(client_options(options_, origin_)),
         watch_(*options_.chain, options_.config.sites.at(options_.site).name),
         asker_(context, {options_.seed, false,
                          [this](const Bytes&, const Bytes& frame) { on_epoch_answer(frame); },
@@ -214,6 +215,7 @@ class ClusterBackend::Impl {
   ClusterBackendOptions options_;
   const wire::Domain domain_;
   std::vector<ServerId> servers_;  // by their index in the client
+  const Bytes origin_{crypto::SecretBytes::random(wire::kOriginBytes).view()};
   client::Client client_;
   client::EpochWatch watch_;
   net::Asker asker_;
@@ -231,8 +233,9 @@ class ClusterBackend::Impl {
   client::Token last_token_ = 0;
   std::chrono::steady_clock::time_point next_look_;  // whether the rules have been raised
   std::uint64_t malformed_ = 0;
-  std::map<ServerIndex, bool> reached_;  // as the log has it
-  std::set<ServerIndex> accused_;        // likewise
+  std::map<ServerIndex, bool> reached_;      // as the log has it
+  std::set<ServerIndex> accused_;            // likewise
+  std::map<ServerIndex, std::string> full_;  // why these servers have refused the last attempt
 };
 
 Status ClusterBackend::Impl::connect() {
@@ -247,6 +250,7 @@ Status ClusterBackend::Impl::connect() {
     channel.port = address.port;
     channel.server_key = options_.directory->sites.at(id.site).member(id.server);
     channel.seed = options_.seed;
+    channel.replies = net::reply_tag_of(origin_);
     net::ClientChannelCallbacks callbacks;
     callbacks.on_up = [this, server] {
       note_reach(server, true, "");
@@ -278,13 +282,17 @@ Status ClusterBackend::Impl::connect() {
 
 // Says when a server comes and when it goes, not each attempt to reach it.
 void ClusterBackend::Impl::note_reach(ServerIndex server, bool reached, const std::string& reason) {
+  const bool was_full = full_.erase(server) > 0;
+  const bool is_full = net::is_no_room(reason);
+  if (is_full) full_[server] = reason;
   const auto [known, first] = reached_.emplace(server, reached);
-  if (!first && known->second == reached) return;
+  if (!first && known->second == reached && was_full == is_full) return;
   known->second = reached;
   const std::string name =
       wire::server_label(options_.config, *options_.directory, servers_[server]);
   if (reached) return log::info("connected to server {}", name);
-  log::warning("server {} cannot be reached, trying on: {}", name, reason);
+  log::warning("server {} {}, trying on: {}", name,
+               is_full ? "refuses this client" : "cannot be reached", reason);
 }
 
 void ClusterBackend::Impl::on_frame(ServerIndex server, const Bytes& frame) {
@@ -363,9 +371,10 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
   channels_.clear();
   held_.clear();
   reached_.clear();
+  full_.clear();
   accused_.clear();
   servers_ = client::servers_for(options_.config, options_.site);
-  client_.change_servers(client_options(options_));
+  client_.change_servers(client_options(options_, origin_));
   key_status_ = epochs::check_not_disabled(now, options_.signer->public_key());
   if (key_status_) {
     log::info("the cluster is in epoch {}: connecting to the servers of site {}", now.number,
@@ -453,8 +462,12 @@ void ClusterBackend::Impl::complete(client::Completion completion) {
     request.outcomes->answered_us.observe(static_cast<std::uint64_t>(took / 1us));
   } else {
     ++request.outcomes->failed;
-    if (!key_status_)
-      completion.result = with_cause(completion.result.error(), key_status_.error());
+    const Error failure = completion.result.error();
+    if (!key_status_) {
+      completion.result = with_cause(failure, key_status_.error());
+    } else if (!full_.empty() && !has_enough_servers()) {
+      completion.result = Error{failure.code, failure.message + "; " + full_.begin()->second};
+    }
   }
   boost::asio::post(context_,
                     [done = std::move(request.done), completion = std::move(completion)]() mutable {

@@ -39,7 +39,7 @@ class ServerPoll {
   using Members = std::vector<epochs::Member>;
   using Answers = std::map<Bytes, wire::ClientMessage>;  // The key is the member's.
   // A filter says whether a message is the answer, and may trim it before it is stored. It is
-  // needed because a client's connection also carries the replies to that key's updates.
+  // needed because a connection can also carry late answers to earlier questions.
   using Filter = std::function<bool(const epochs::Member& from, wire::ClientMessage& message)>;
 
   struct Peer {

@@ -9,6 +9,6 @@ target_compile_definitions(steward_runtime PRIVATE STEWARD_VERSION="${PROJECT_VE
   STEWARD_PROCESSOR="${CMAKE_SYSTEM_PROCESSOR}")
 steward_test(runtime SOURCES chronicle_test.cc inbox_test.cc standstill_test.cc
   passages_test.cc store_claim_test.cc operator_requests_test.cc telemetry_test.cc
-  recovery_clock_test.cc old_clients_test.cc window_watch_test.cc
+  recovery_clock_test.cc old_clients_test.cc window_watch_test.cc client_connections_test.cc
   step_writer_test.cc stuck_watch_test.cc thread_team_test.cc vote_watch_test.cc
   DEPS steward_runtime HEADERS wire JOINED)

@@ -131,9 +131,9 @@ Status ServerHost::open_links() {
   callbacks.on_server_frame = [this](ServerId from, Bytes frame) {
     on_server_frame(from, std::move(frame));
   };
-  callbacks.on_client_open = [this](net::ClientConnectionId connection, const Bytes& key) {
-    old_clients_.on_open(connection, key, steady_time());
-    connections_.on_open(connection, key);
+  callbacks.on_client_open = [this](net::ClientConnectionId id, const Bytes& key, auto reply_tag) {
+    old_clients_.on_open(id, key, steady_time());
+    connections_.on_open(id, key, reply_tag);
   };
   callbacks.on_client_frame = [this](net::ClientConnectionId connection, const Bytes& key,
                                      Bytes frame) {
@@ -583,7 +583,7 @@ void ServerHost::answer(step::ToClient answer, bool executed) {
     telemetry_.on_answer(key, executed);
   }
   if (answer.connection != 0) return links_->send_client(answer.connection, frame);
-  connections_.send_to_all(answer.client, frame, *links_);
+  connections_.send(answer.client, answer.message.reply().origin(), frame, *links_);
 }
 
 // A server whose disk has failed stops at once: whatever it said after that could not be kept.

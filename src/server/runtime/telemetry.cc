@@ -134,6 +134,8 @@ void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
 
 void Telemetry::add_process_status(wire::StatusReply& reply, const net::LinksStats& links) {
   add_peers(links, reply);
+  reply.mutable_refused_clients()->Assign(links.refused_clients.begin(),
+                                          links.refused_clients.end());
   reply.set_resident_bytes(resident_bytes());
   reply.set_release(STEWARD_VERSION);
   reply.set_build(build_description());
