@@ -109,7 +109,6 @@ enum class Feature : std::uint8_t {
   kHiddenNames,
   kPinnedScripts,
   kExplicitRules,
-  kOtherRedisRules,
   kFaithfulTitles,
   kCount,
 };
@@ -288,7 +287,6 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kHiddenNames, 10, "SCAN reveals nothing about the names of keys that are hidden."},
     {Feature::kPinnedScripts, 10, "An allowed SHA-1 digest admits only one source of a script."},
     {Feature::kExplicitRules, 10, "A rule that limits a client key or `default` is never deleted."},
-    {Feature::kOtherRedisRules, 10, "Access rules can have the words of other releases of Redis."},
     {Feature::kFaithfulTitles, 10,
      "The title of an update in the graph keeps its key's bytes, and shows what it leaves out."},
 }};
