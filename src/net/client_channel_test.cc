@@ -301,6 +301,28 @@ TEST(ClientSessions, AClientThatDoesNotReadIsCutOff) {
   EXPECT_EQ(server.links().stats().clients, 0U);
 }
 
+TEST(ClientSessions, DroppableFramesGiveWayToOthersUnderBothLimits) {
+  for (const auto limit :
+       {&LinksOptions::max_client_queue_bytes, &LinksOptions::max_clients_bytes}) {
+    const TestCluster cluster({1});
+    auto options = cluster.options(kServer);
+    options.*limit = 10 << 20;
+    TestServer server(options);
+    TestClient client(cluster, cluster.client_seed);
+    ASSERT_TRUE(client.connects());
+    const ClientConnectionId id = *server.clients().begin();
+    for (int i = 0; i < 60; ++i) {
+      server.links().send_client(id, Bytes(1 << 20, 'r'), /*is_droppable=*/true);
+      if (i % 20 == 19) server.links().send_client(id, Bytes(2 << 20, 'w'));
+    }
+    server.links().send_client(id, "end");
+    ASSERT_TRUE(
+        client.eventually([&] { return !client.frames.empty() && client.frames.back() == "end"; }));
+    EXPECT_EQ(std::ranges::count(client.frames, Bytes(2 << 20, 'w')), 3);
+    EXPECT_EQ(server.clients_closed(), 0U);
+  }
+}
+
 TEST(ClientSessions, WhereAllTogetherHoldTooMuchTheLargestGoes) {
   const TestCluster cluster({1});
   auto options = cluster.options(kServer);

@@ -165,15 +165,20 @@ void ClientSessions::make_room_for_guest(const Bytes& key) {
   }
 }
 
-void ClientSessions::send(ClientConnectionId to, FramePtr frame) {
+void ClientSessions::send(ClientConnectionId to, FramePtr frame, bool is_droppable) {
   const auto found = sessions_.find(to);
   if (found == sessions_.end()) return;
   Connection& connection = found->second->connection();
-  if (connection.backlog().bytes + frame->size() > options_.max_client_queue_bytes) {
-    return refuse(to, "it does not read what it asked for");
+  const auto fits = [&] {
+    return connection.backlog().bytes + frame->size() <= options_.max_client_queue_bytes;
+  };
+  if (!fits()) {
+    if (is_droppable) return;
+    connection.drop_frames();
+    if (!fits()) return refuse(to, "it does not read what it asked for");
   }
   sent_since_ += frame->size();
-  connection.send(std::move(frame));
+  connection.send(std::move(frame), is_droppable);
   if (held_ + sent_since_ > options_.max_clients_bytes) keep_within_bounds();
 }
 
@@ -192,8 +197,24 @@ void ClientSessions::keep_within_bounds() {
       const Connection& connection = entry.second->connection();
       return std::pair(by_key[connection.peer_key()], connection.held_bytes());
     });
+    // Connections that never read would otherwise make their key lose its answers for good.
+    constexpr Duration kLongestWrite = std::chrono::seconds(10);
+    const Connection& largest = most->second->connection();
+    if (!largest.is_blocked_for(kLongestWrite) && drop_frames_of(largest.peer_key())) continue;
     refuse(most->first, "answers that are not read and requests half sent take too much memory");
   }
+}
+
+// It takes the connection with the most droppable bytes, and returns whether there were any.
+bool ClientSessions::drop_frames_of(const Bytes& key) {
+  Connection* most = nullptr;
+  for (const auto& [id, session] : sessions_) {
+    Connection& one = session->connection();
+    const std::size_t so_far = most == nullptr ? 0 : most->droppable_bytes();
+    if (one.droppable_bytes() > so_far && one.peer_key() == key) most = &one;
+  }
+  if (most != nullptr) most->drop_frames();
+  return most != nullptr;
 }
 
 void ClientSessions::refuse(ClientConnectionId client, const std::string& reason) {

@@ -36,12 +36,14 @@ class ClientSessions {
   void end_unknown_guests(const std::set<Bytes>& keys);
   void begin_interval();  // of the limits of unknown guests; it also frees idle buffers
 
-  // Ends a client that lets too much pile up: it would wait for replies that never come.
-  void send(ClientConnectionId to, FramePtr frame);
+  // If too much piles up, it first drops what is droppable. Then it closes the connection, because
+  // the client would otherwise wait for replies that never come.
+  void send(ClientConnectionId to, FramePtr frame, bool is_droppable);
 
   void refuse(ClientConnectionId client, const std::string& reason);
 
-  // Every so often. While all together hold too much, the key that holds most loses a connection.
+  // Every so often. While all together hold too much, the key that holds most loses droppable
+  // frames, or else a connection.
   void keep_within_bounds();
 
   // Any thread.
@@ -60,6 +62,7 @@ class ClientSessions {
   std::string name_of(const Bytes& key) const;
   void on_frame(ClientConnectionId from, const Bytes& key, Bytes frame);
   void make_room_for_guest(const Bytes& key);
+  bool drop_frames_of(const Bytes& key);
   void end(ClientConnectionId client);
 
   const LinksOptions& options_;

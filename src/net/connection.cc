@@ -134,7 +134,7 @@ Backlog Connection::size_of(const Bytes& frame) {
   return is_link_word(frame) ? Backlog{} : Backlog{1, frame.size()};
 }
 
-void Connection::send(FramePtr frame) {
+void Connection::send(FramePtr frame, bool is_droppable) {
   if (closed_) return;
   if (is_link_word(*frame) && ++queued_words_ > kMaxQueuedWords) {
     --queued_words_;
@@ -143,9 +143,19 @@ void Connection::send(FramePtr frame) {
   const Backlog size = size_of(*frame);
   backlog_.frames += size.frames;
   backlog_.bytes += size.bytes;
-  queue_.push_back(std::move(frame));
+  if (is_droppable) droppable_bytes_ += size.bytes;
+  queue_.push_back({std::move(frame), is_droppable});
   if (std::exchange(writing_, true)) return;
   asio::post(stream_.get_executor(), [self = shared_from_this()] { self->flush(); });
+}
+
+void Connection::drop_frames() {
+  backlog_.frames -= std::erase_if(queue_, [](const Queued& one) { return one.is_droppable; });
+  backlog_.bytes -= std::exchange(droppable_bytes_, 0);
+}
+
+bool Connection::is_blocked_for(Duration time) const {
+  return write_begun_ && std::chrono::steady_clock::now() - *write_begun_ >= time;
 }
 
 std::optional<wire::LinkWord> Connection::read_word(BytesView frame) {
@@ -166,13 +176,15 @@ void Connection::flush() {
   if (write_buffer_.capacity() > 4 * kWriteBytes) write_buffer_.shrink_to_fit();
   in_write_buffer_ = {};
   do {
-    append_frame(write_buffer_, *queue_.front());
-    const Backlog size = size_of(*queue_.front());
+    append_frame(write_buffer_, *queue_.front().frame);
+    const Backlog size = size_of(*queue_.front().frame);
     in_write_buffer_.frames += size.frames;
     in_write_buffer_.bytes += size.bytes;
-    if (is_link_word(*queue_.front())) --queued_words_;
+    if (is_link_word(*queue_.front().frame)) --queued_words_;
+    if (queue_.front().is_droppable) droppable_bytes_ -= size.bytes;
     queue_.pop_front();
-  } while (!queue_.empty() && write_buffer_.size() + queue_.front()->size() <= kWriteBytes);
+  } while (!queue_.empty() && write_buffer_.size() + queue_.front().frame->size() <= kWriteBytes);
+  write_begun_ = std::chrono::steady_clock::now();
   renewal_.before_write(stream_.native_handle());
   asio::async_write(stream_, asio::buffer(write_buffer_),
                     [self = shared_from_this()](const SocketError& error, std::size_t /*bytes*/) {
@@ -184,6 +196,7 @@ void Connection::on_write(const SocketError& error) {
   count_traffic();
   if (closed_) return;
   if (error) return fail(describe(error));
+  write_begun_.reset();
   backlog_.frames -= in_write_buffer_.frames;
   backlog_.bytes -= in_write_buffer_.bytes;
   owner_->on_written(*this, in_write_buffer_.bytes);
@@ -227,6 +240,7 @@ void Connection::close() {
   SocketError ignored;
   stream_.next_layer().close(ignored);
   queue_.clear();
+  droppable_bytes_ = 0;
 }
 
 }  // namespace steward::net

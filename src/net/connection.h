@@ -74,7 +74,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void limit_frames(std::size_t most_bytes) { parser_ = FrameParser(most_bytes); }
 
   // What is sent within one turn of the event loop leaves in as few writes as possible.
-  void send(FramePtr frame);
+  void send(FramePtr frame, bool is_droppable = false);
+  // Removes the droppable frames whose writing has not begun.
+  void drop_frames();
+  std::size_t droppable_bytes() const { return droppable_bytes_; }
+  // Returns whether one write has lasted that long, because the other side does not read.
+  bool is_blocked_for(Duration time) const;
 
   // A word that came (link_word.h); nullopt for what is none. Only the first one tells of the
   // cluster file, so that nobody can have us compare for ever.
@@ -128,11 +133,17 @@ class Connection : public std::enable_shared_from_this<Connection> {
   FrameParser parser_;
   std::array<char, 16 << 10> read_buffer_;
 
-  std::deque<FramePtr> queue_;
-  std::size_t queued_words_ = 0;  // of the queue
-  Backlog backlog_;               // of the queue and the write buffer
+  struct Queued {
+    FramePtr frame;
+    bool is_droppable = false;
+  };
+  std::deque<Queued> queue_;
+  std::size_t droppable_bytes_ = 0;  // of the queue
+  std::size_t queued_words_ = 0;     // of the queue
+  Backlog backlog_;                  // of the queue and the write buffer
   Bytes write_buffer_;
   Backlog in_write_buffer_;
+  std::optional<std::chrono::steady_clock::time_point> write_begun_;
   bool writing_ = false;  // a write, or the flush that will start it, is pending
 
   KeyRenewal renewal_;

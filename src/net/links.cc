@@ -88,7 +88,7 @@ class Links::Impl final : private Listener::Owner {
   bool has_output() const { return has_output_; }
   void stop_polling() { context_.stop(); }
   void send(ServerId to, FramePtr frame);
-  void to_client(ClientConnectionId client, FramePtr frame);
+  void to_client(ClientConnectionId client, FramePtr frame, bool is_droppable = false);
   void ask(Bytes server, ServerConfig address, Bytes frame);
   void admit_guests(std::set<Bytes> keys);
   Status set_cut(const std::vector<SiteId>& sites, bool cut);
@@ -100,6 +100,7 @@ class Links::Impl final : private Listener::Owner {
     Peer* peer = nullptr;  // null: to `client`
     ClientConnectionId client = 0;
     FramePtr frame;  // null: close the client
+    bool is_droppable = false;
   };
 
   bool is_listed(BytesView key) const;
@@ -292,12 +293,12 @@ void Links::Impl::send(ServerId to, FramePtr frame) {
   if (peer->second->reserve(frame->size())) enqueue({peer->second.get(), 0, std::move(frame)});
 }
 
-void Links::Impl::to_client(ClientConnectionId client, FramePtr frame) {
+void Links::Impl::to_client(ClientConnectionId client, FramePtr frame, bool is_droppable) {
   if (frame && frame->size() > limits::kMaxFrameBytes) {
     log::error("dropped a frame of {} bytes to a client: too large", frame->size());
     return;
   }
-  enqueue({nullptr, client, std::move(frame)});
+  enqueue({nullptr, client, std::move(frame), is_droppable});
 }
 
 // One wake-up of the net thread for everything that gathers until it comes to drain().
@@ -328,7 +329,7 @@ void Links::Impl::drain() {
     } else if (outgoing.peer != nullptr) {
       outgoing.peer->send(std::move(outgoing.frame));
     } else if (outgoing.frame != nullptr) {
-      clients_.send(outgoing.client, std::move(outgoing.frame));
+      clients_.send(outgoing.client, std::move(outgoing.frame), outgoing.is_droppable);
     } else {
       clients_.refuse(outgoing.client, "it broke the rules");
     }
@@ -413,8 +414,8 @@ void Links::send(ServerId to, std::shared_ptr<const Bytes> frame) {
   impl_->send(to, std::move(frame));
 }
 
-void Links::send_client(ClientConnectionId to, Bytes frame) {
-  impl_->to_client(to, std::make_shared<const Bytes>(std::move(frame)));
+void Links::send_client(ClientConnectionId to, Bytes frame, bool is_droppable) {
+  impl_->to_client(to, std::make_shared<const Bytes>(std::move(frame)), is_droppable);
 }
 
 void Links::close_client(ClientConnectionId client) { impl_->to_client(client, nullptr); }

@@ -159,8 +159,9 @@ class Links final : public Pollable {
   void send(ServerId to, std::shared_ptr<const Bytes> frame);
 
   // Any thread. Unknown and closed connections are ignored, frames beyond limits::kMaxFrameBytes
-  // are dropped with a line in the log.
-  void send_client(ClientConnectionId to, Bytes frame);
+  // are dropped with a line in the log. A droppable frame is one that the client can ask for again.
+  // It is dropped when its room is needed, so that the connection stays open for the others.
+  void send_client(ClientConnectionId to, Bytes frame, bool is_droppable = false);
 
   // Any thread. For a client that breaks the rules: closes, and counts it as refused.
   // on_client_closed follows.

@@ -58,6 +58,12 @@ inline bool is_probe(const Query& query) {
   return query.id() >= kProbeIds && query.payload().empty();
 }
 
+// The client repeats a read whose answer it has missed. A probe's answer tells it that it has.
+inline bool answers_read(const ClientMessage& message) {
+  return message.has_query_reply() ? message.query_reply().id() < kProbeIds
+                                   : message.reply().is_read();
+}
+
 // Stands for the result of a read: its digest, or itself where that is shorter.
 inline Bytes brief_of(BytesView result) {
   return result.size() < sizeof(crypto::Digest) ? Bytes(result) : crypto::sha256(result).str();

@@ -10,6 +10,8 @@
 #include "common/bytes.h"
 #include "net/links.h"
 #include "net/reply_tag.h"
+#include "server/step/output.h"
+#include "wire/sessions.h"
 
 namespace steward::runtime {
 
@@ -49,8 +51,13 @@ class ClientConnections {
     return found;
   }
 
-  void send(const Bytes& key, BytesView origin, const Bytes& frame, net::Links& links) const {
-    for (const auto connection : receivers(key, origin)) links.send_client(connection, frame);
+  // `frame` is the encoded message of `answer`.
+  void send(const step::ToClient& answer, const Bytes& frame, net::Links& links) const {
+    const bool is_droppable = wire::answers_read(answer.message);
+    if (answer.connection != 0) return links.send_client(answer.connection, frame, is_droppable);
+    for (const auto connection : receivers(answer.client, answer.message.reply().origin())) {
+      links.send_client(connection, frame, is_droppable);
+    }
   }
 
  private:

@@ -582,8 +582,7 @@ void ServerHost::answer(step::ToClient answer, bool executed) {
     from_clients_.answered(key, executed);
     telemetry_.on_answer(key, executed);
   }
-  if (answer.connection != 0) return links_->send_client(answer.connection, frame);
-  connections_.send(answer.client, answer.message.reply().origin(), frame, *links_);
+  connections_.send(answer, frame, *links_);
 }
 
 // A server whose disk has failed stops at once: whatever it said after that could not be kept.
