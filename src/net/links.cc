@@ -306,7 +306,9 @@ void Links::Impl::enqueue(Outgoing outgoing) {
   {
     const std::lock_guard lock(mutex_);
     if (outgoing.peer == nullptr && outgoing.frame != nullptr) {
-      if (client_bytes_ + outgoing.frame->size() > kMaxUnsortedClientBytes) return;
+      // Droppable frames leave half of the room to the others.
+      const std::size_t room = kMaxUnsortedClientBytes / (outgoing.is_droppable ? 2 : 1);
+      if (client_bytes_ + outgoing.frame->size() > room) return;
       client_bytes_ += outgoing.frame->size();
     }
     outgoing_.push_back(std::move(outgoing));
