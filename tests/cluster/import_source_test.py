@@ -53,7 +53,9 @@ class Sources(ImportCase):
                                   "--hash-max-listpack-value", 100_000)
         repeat(source, 100, "'HSET'", "'compact'", "i", "string.rep('x', 40000)")
         source.command("SADD", "wide", "x" * (4 << 20))
-        for _ in range(2):
+        # Each of these fields would fit, but a scan returns all that share a bucket.
+        repeat(source, 32, "'HSET'", "'crowded'", "i", "string.rep('x', 400000)")
+        for _ in range(3):
             self.leave_free(source, 3 << 20)
             said = self.steward("import", source.address, "--check", code=BAD_INPUT)
             key = re.search("reading the key '(.*)' could make the source evict", said)[1]

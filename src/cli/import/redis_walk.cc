@@ -19,6 +19,8 @@ namespace steward::cli::importing {
 namespace {
 
 constexpr std::uint64_t kMostKeysOfScan = 1 << 16;
+// A scan returns whole buckets of a hash table, so even COUNT 1 can yield about so many members.
+constexpr std::uint64_t kMembersPerBucket = 8;
 
 struct MeasuredKey {
   Key key;
@@ -210,7 +212,8 @@ class RedisWalk {
     const auto& [key, whole, has_usage] = measured;
     const ReadBudget budget = reading_.budget();
     if (!has_usage || budget.is_harmless(whole.expected)) return;
-    if (budget.is_harmless(member_bytes) && !is_scanned_at_once(key)) return;
+    const std::uint64_t least_members = key.type == kv::KeyType::kList ? 1 : kMembersPerBucket;
+    if (budget.is_harmless(least_members * member_bytes) && !is_scanned_at_once(key)) return;
     in_.fail(bad_input(fmt::format(
         "reading the key {} could make the source evict keys, because too little of its maxmemory "
         "is free for the reply: {}",
