@@ -134,6 +134,8 @@ class Imports(ImportCase):
         self.refuse("WRONGPASS", address.replace("%2F", ""), *tls)
         self.refuse("+info", f"redis://bob:secret@{HOST}:{source.port}")
         self.refuse("can be imported", address, *tls, "--check", code=0)
+        for file in self.folder / "own.crt", self.folder / "own.key":  # Redis has read them.
+            file.write_text(file.read_text(), encoding="utf-16", newline="\r\n")
         self.environment["REDISCLI_AUTH"] = "secret2"
         self.refuse("can be imported", source.address, "--check", code=0)
         self.steward("import", f"rediss://ann@{HOST}:{port}", "--password-file", "password", *tls)

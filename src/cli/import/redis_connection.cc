@@ -9,8 +9,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
+#include <functional>
 
 #include "cli/import/findings.h"
+#include "cli/memory_file.h"
+#include "crypto/key_file_io.h"
 #include "gateway/resp.h"
 #include "service/request/reply.h"
 
@@ -34,16 +38,29 @@ std::string last_failure() {
   return reason != nullptr ? reason : "it has closed the connection";
 }
 
+// Gives one of OpenSSL's loaders the decoded text of a file. OpenSSL reads a pipe as it is.
+bool load_pem(const std::string& path, const std::function<int(const char*)>& load) {
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(path, ignored)) return load(path.c_str()) == 1;
+  const auto text = crypto::read_public_text(path);
+  return text.ok() && load(MemoryFile(text->view()).path().c_str()) == 1;
+}
+
 Status load_certificates(SSL_CTX* context, const RedisOptions& options) {
-  const int trusts = options.authority.empty()
-                         ? SSL_CTX_set_default_verify_paths(context)
-                         : SSL_CTX_load_verify_file(context, options.authority.c_str());
-  if (trusts != 1) return bad_input("cannot read a PEM certificate from " + options.authority);
+  const bool trusts =
+      options.authority.empty()
+          ? SSL_CTX_set_default_verify_paths(context) == 1
+          : load_pem(options.authority, std::bind_front(SSL_CTX_load_verify_file, context));
+  if (!trusts) return bad_input("cannot read a PEM certificate from " + options.authority);
   if (options.certificate.empty()) return {};
-  if (SSL_CTX_use_certificate_chain_file(context, options.certificate.c_str()) != 1) {
+  if (!load_pem(options.certificate,
+                std::bind_front(SSL_CTX_use_certificate_chain_file, context))) {
     return bad_input("cannot read a PEM certificate from " + options.certificate);
   }
-  if (SSL_CTX_use_PrivateKey_file(context, options.key.c_str(), SSL_FILETYPE_PEM) != 1) {
+  const auto use_key = [context](const char* path) {
+    return SSL_CTX_use_PrivateKey_file(context, path, SSL_FILETYPE_PEM);
+  };
+  if (!load_pem(options.key, use_key)) {
     return bad_input("cannot read the private key for --tls-cert from " + options.key);
   }
   return {};

@@ -1,9 +1,6 @@
 #include "cli/install/party.h"
 
 #include <fmt/format.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -11,6 +8,7 @@
 #include <set>
 #include <sstream>
 
+#include "cli/memory_file.h"
 #include "common/text_file.h"
 #include "config/address.h"
 #include "crypto/key_file_io.h"
@@ -18,24 +16,6 @@
 
 namespace steward::cli {
 namespace {
-
-// Gives bytes a path, for the readers of key files.
-class MemoryFile {
- public:
-  explicit MemoryFile(BytesView content) : descriptor_(::memfd_create("steward", MFD_CLOEXEC)) {
-    ::fchmod(descriptor_, crypto::kSecretFileMode);
-    // The reader reports a file that is missing or too short.
-    [[maybe_unused]] const ssize_t written = ::write(descriptor_, content.data(), content.size());
-  }
-  ~MemoryFile() { ::close(descriptor_); }
-  MemoryFile(const MemoryFile&) = delete;
-  MemoryFile& operator=(const MemoryFile&) = delete;
-
-  std::string path() const { return fmt::format("/proc/self/fd/{}", descriptor_); }
-
- private:
-  const int descriptor_;
-};
 
 std::string numbered_instance(ServerId id) { return fmt::format("{}-{}", id.site, id.server); }
 
