@@ -2,6 +2,8 @@
 
 #include <string.h>  // NOLINT(modernize-deprecated-headers): for explicit_bzero
 #include <unicode/ucnv.h>
+#include <unicode/ucnv_cb.h>
+#include <unicode/ucnv_err.h>
 #include <unicode/ucsdet.h>
 #include <unicode/umachine.h>
 #include <unicode/ustring.h>
@@ -22,54 +24,42 @@
 namespace steward {
 namespace {
 
-struct Encoding {
-  const char* name;
-  std::int32_t least_confidence;  // on ICU's scale from 0 to 100
-};
-
-// ICU knows many more, but would take short files for them. It gives any text 10 points as UTF-16,
-// and 10 more for each Latin character at the start.
-constexpr std::array<Encoding, 5> kUnicode = {
-    {{"UTF-8", 1}, {"UTF-16LE", 40}, {"UTF-16BE", 40}, {"UTF-32LE", 40}, {"UTF-32BE", 40}}};
 constexpr std::string_view kUtf8 = "UTF-8";
-constexpr std::string_view kWindows1252 = "windows-1252";
+// ICU knows many more encodings, but would take short files for them.
+constexpr std::array<std::string_view, 4> kWide = {"UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"};
 
-// The detector takes about 20 ns for each byte. If a file is well formed as UTF-8, it would learn
-// nothing from the rest.
-constexpr std::size_t kSampleBytes = 4096;
+struct Encoding {
+  std::string_view name = kUtf8;  // The names that ICU returns are static strings.
+  std::size_t mark_bytes = 0;
+};
 
 std::int32_t length_of(BytesView bytes) {
   return static_cast<std::int32_t>(std::min<std::size_t>(bytes.size(), INT32_MAX));
 }
 
-bool is_supported(std::string_view name, std::int32_t confidence = 100) {
-  return std::ranges::any_of(kUnicode, [&](const Encoding& one) {
-    return one.name == name && confidence >= one.least_confidence;
-  });
-}
+bool is_wide(std::string_view name) { return std::ranges::find(kWide, name) != kWide.end(); }
 
-// Removes the byte order mark, and returns the encoding that it names.
-std::optional<std::string_view> take_signature(Bytes& file) {
+Encoding encoding_of(BytesView file, TextKind kind) {
+  constexpr std::size_t kSampleBytes = 4096;
+  const BytesView sample = file.substr(0, kSampleBytes);
   UErrorCode status = U_ZERO_ERROR;
   std::int32_t length = 0;
-  const char* name = ucnv_detectUnicodeSignature(file.data(), length_of(file), &length, &status);
-  if (name == nullptr || !is_supported(name)) return std::nullopt;
-  file.erase(0, static_cast<std::size_t>(length));
-  return name;
-}
-
-// The names that ICU returns are static strings.
-std::string_view detect_encoding(BytesView file) {
-  UErrorCode status = U_ZERO_ERROR;
+  const char* marked =
+      ucnv_detectUnicodeSignature(sample.data(), length_of(sample), &length, &status);
+  if (marked != nullptr && (marked == kUtf8 || is_wide(marked))) {
+    return {.name = marked, .mark_bytes = static_cast<std::size_t>(length)};
+  }
+  // Every format begins with an ASCII character, which has a zero byte only in a wide encoding.
+  if (kind == TextKind::kSecret || sample.find('\0') >= sizeof(char32_t)) return {};
   const icu::LocalUCharsetDetectorPointer detector(ucsdet_open(&status));
-  ucsdet_setText(detector.getAlias(), file.data(), length_of(file), &status);
+  ucsdet_setText(detector.getAlias(), sample.data(), length_of(sample), &status);
   std::int32_t count = 0;
   const UCharsetMatch** best_first = ucsdet_detectAll(detector.getAlias(), &count, &status);
   for (const UCharsetMatch* match : std::span(best_first, static_cast<std::size_t>(count))) {
     const char* name = ucsdet_getName(match, &status);
-    if (is_supported(name, ucsdet_getConfidence(match, &status))) return name;
+    if (is_wide(name)) return {.name = name, .mark_bytes = 0};
   }
-  return kWindows1252;
+  return {};
 }
 
 bool is_well_formed_utf8(BytesView text) {
@@ -79,14 +69,33 @@ bool is_well_formed_utf8(BytesView text) {
   return status != U_INVALID_CHAR_FOUND;
 }
 
+// ICU calls this with each malformed sequence, which the converter in `context` decodes instead.
+void decode_with_fallback(const void* context, UConverterToUnicodeArgs* arguments,
+                          const char* bytes, std::int32_t length, UConverterCallbackReason reason,
+                          UErrorCode* status) {
+  if (reason > UCNV_IRREGULAR) return;  // The converter is only reset or closed.
+  constexpr std::int32_t kRoom = 8;     // A sequence has at most four bytes.
+  std::array<UChar, kRoom> characters{};
+  UConverter* fallback = static_cast<const icu::LocalUConverterPointer*>(context)->getAlias();
+  *status = U_ZERO_ERROR;
+  const std::int32_t count =
+      ucnv_toUChars(fallback, characters.data(), kRoom, bytes, length, status);
+  ucnv_cbToUWriteUChars(arguments, characters.data(), count, 0, status);
+}
+
 // The file may hold a secret, so it is wiped.
 void convert_to_utf8(Bytes& file, std::string_view encoding) {
   constexpr std::size_t kPieceBytes = 64 << 10;
-  constexpr std::size_t kMaxGrowth = 3;     // One byte may become U+FFFD.
+  constexpr std::size_t kMaxGrowth = 3;     // One byte may become the euro sign.
   constexpr std::size_t kPendingBytes = 4;  // A piece may end within a character.
   UErrorCode status = U_ZERO_ERROR;
+  const icu::LocalUConverterPointer fallback(ucnv_open("windows-1252", &status));
   const icu::LocalUConverterPointer from(ucnv_open(Bytes(encoding).c_str(), &status));
   const icu::LocalUConverterPointer to(ucnv_open("UTF-8", &status));
+  if (encoding == kUtf8) {
+    ucnv_setToUCallBack(from.getAlias(), decode_with_fallback, &fallback, nullptr, nullptr,
+                        &status);
+  }
   std::array<UChar, 1024> pivot{};
   UChar* pivot_source = pivot.data();
   UChar* pivot_target = pivot.data();
@@ -140,19 +149,28 @@ void drop_inner_marks(Bytes& text) {
 }  // namespace
 
 Bytes decode_text(Bytes file, TextKind kind) {
-  std::optional<std::string_view> encoding = take_signature(file);
-  const bool is_utf8 = is_well_formed_utf8(file);
-  if (!encoding) {
-    const BytesView sample = BytesView(file).substr(0, is_utf8 ? kSampleBytes : file.size());
-    encoding = kind == TextKind::kSecret ? kUtf8 : detect_encoding(sample);
+  const Encoding encoding = encoding_of(file, kind);
+  file.erase(0, encoding.mark_bytes);
+  const bool is_text = is_wide(encoding.name) || kind == TextKind::kDocument;
+  if (is_text && (is_wide(encoding.name) || !is_well_formed_utf8(file))) {
+    convert_to_utf8(file, encoding.name);
   }
-  const bool is_wide = encoding != kUtf8 && encoding != kWindows1252;
-  const bool is_text = is_wide || kind == TextKind::kDocument;
-  if (is_text && (encoding != kUtf8 || !is_utf8)) convert_to_utf8(file, *encoding);
   if (kind == TextKind::kSecret) return file;
   if (is_text) unify_line_ends(file);
   drop_inner_marks(file);
   return file;
+}
+
+std::optional<std::size_t> first_line_in_windows_1252(BytesView file) {
+  if (is_wide(encoding_of(file, TextKind::kDocument).name) || is_well_formed_utf8(file)) {
+    return std::nullopt;
+  }
+  for (std::size_t number = 1; !file.empty(); ++number) {
+    const BytesView line = file.substr(0, file.find('\n'));
+    if (!is_well_formed_utf8(line)) return number;
+    file.remove_prefix(std::min(line.size() + 1, file.size()));
+  }
+  return std::nullopt;
 }
 
 }  // namespace steward

@@ -62,8 +62,22 @@ TEST(TextFile, OnlyADocumentIsReadAsWindows1252) {
   EXPECT_EQ(decode_text(file, TextKind::kSecret), file);
 }
 
+TEST(TextFile, ADocumentMayMixUtf8WithWindows1252) {
+  for (const char* file : {"zoë\ncaf\xe9\xa0ë\xe9", "\uFEFFzoë\r\ncaf\xe9\xa0ë\xe9"}) {
+    EXPECT_EQ(decode_text(file), "zoë\ncafé\u00a0ëé");
+    EXPECT_EQ(first_line_in_windows_1252(file).value_or(0), 2U);
+  }
+  EXPECT_FALSE(first_line_in_windows_1252("zoë\n"));
+  for (const Bytes& file : wide_files(u"zoë\n")) EXPECT_FALSE(first_line_in_windows_1252(file));
+}
+
+TEST(TextFile, AWideFileNeedsOnlyOneAsciiCharacter) {
+  for (const Bytes& file : wide_files(u"x日本語", U"x日本語")) {
+    EXPECT_EQ(decode_text(file), "x日本語") << to_hex(file);
+  }
+}
+
 TEST(TextFile, MalformedSequencesAreReplaced) {
-  EXPECT_EQ(decode_text("\uFEFFZo\xeb ë"), "Zo\uFFFD ë");
   EXPECT_EQ(decode_text(Bytes("\xff\xfeo\0\0\xd8k\0\n", 9)), "o\uFFFDk\uFFFD");
 }
 

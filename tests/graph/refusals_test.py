@@ -1,9 +1,10 @@
 """`steward graph import` refuses what it would otherwise read as less than the file says."""
 
+import subprocess
 import unittest
 from pathlib import Path
 
-from graph_case import BAD_INPUT, FILES, GraphCase, component, cyclonedx, spdx
+from graph_case import BAD_INPUT, FILES, STEWARD, GraphCase, component, cyclonedx, spdx
 
 SHOP = FILES / "product-shop.json"
 LONG = "n" * 1025
@@ -35,6 +36,21 @@ class Refusals(GraphCase):
         for content in ("SPDXVersion: SPDX-2.3\n", "<bom/>", "\n", cyclonedx(None, []), spdx([], []),
                         {"lockfileVersion": 3, "packages": {}}):
             self.assertIn("second holds nothing", self.refusal("second", content, SHOP), content)
+
+    def test_a_debian_list_may_be_empty_but_no_release(self):
+        packages = FILES / "built-using.packages"
+        self.assertIn("empty holds nothing, so release 2 is empty",
+                      self.refusal("empty", "", "--format=debian", packages))
+        self.run_tool("import", "--format=debian", f"{packages},{self.folder / 'empty'}", "--out",
+                      self.graph)
+
+    def test_a_list_in_two_encodings_is_read_whole_with_a_warning(self):
+        self.take(cyclonedx(component("a"), [component("zoë"), component("café")]))
+        mixed = self.write("mixed", "zoë\n".encode() + "café\n".encode("cp1252"))
+        result = subprocess.run([STEWARD, "graph", "impact", "--graph", self.graph, "--list", mixed],
+                                capture_output=True, encoding="utf-8", check=True)
+        self.assertIn("2 corrupt", result.stdout)
+        self.assertRegex(result.stderr, "mixed:2: .*Windows-1252")
 
     def test_other_lock_files(self):
         for name, text, command in (

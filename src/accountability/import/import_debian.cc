@@ -438,6 +438,13 @@ Result<Draft> read_debian(std::span<const DebianFile> files) {
     for (; i < files.size() && files[i].release == number; ++i) {
       if (Status status = read_packages(files[i], draft, packages); !status) return status.error();
     }
+    // A mirror has empty lists. An empty release would cut the next one off from the one before.
+    if (packages.empty() && files.back().release > 0) {
+      return bad_input(fmt::format(
+          "{} holds nothing, so release {} is empty: check that it is the right file, or leave "
+          "it out",
+          files[i - 1].name, number + 1));
+    }
     const std::string suffix = files.back().release > 0 ? fmt::format("@{}", number + 1) : "";
     auto release = std::make_unique<Release>(std::move(packages), number, suffix, draft);
     const auto first = static_cast<ItemIndex>(draft.entries.size());

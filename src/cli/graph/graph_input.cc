@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "common/text_file.h"
+#include "process/output.h"
 
 namespace steward::cli {
 namespace {
@@ -127,6 +128,12 @@ Result<Bytes> read_input(const std::string& path, std::uint64_t& room) {
         fmt::format("{} holds more text than the {} MiB that there is room for", path, room >> 20)};
   }
   room -= size;
+  if (const auto line = first_line_in_windows_1252(text)) {
+    process::remark(
+        "warning: {}:{}: bytes that are not UTF-8 are read as Windows-1252, here and below: if "
+        "the file has another encoding, save it as UTF-8\n",
+        path, *line);
+  }
   return decode_text(std::move(text));
 }
 
