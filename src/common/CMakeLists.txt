@@ -1,5 +1,5 @@
 steward_library(common SOURCES bytes.cc check.cc journal.cc log.cc log_file.cc probe.cc processors.cc
-    escapes.cc text_file.cc
+    escapes.cc text_file.cc process_limits.cc
   DEPS fmt::fmt spdlog::spdlog Boost::headers)
 target_link_libraries(steward_common PRIVATE PkgConfig::icu PkgConfig::icu_common)
 steward_test(common SOURCES bytes_test.cc features_test.cc log_test.cc probe_test.cc

@@ -3,12 +3,16 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <exception>
 #include <iostream>
 #include <optional>
 #include <sstream>
 #include <utility>
 
 #include "common/journal.h"
+#include "common/process_limits.h"
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
@@ -84,6 +88,30 @@ std::string without_passwords(std::string text, std::vector<std::string> argumen
     }
   }
   return text;
+}
+
+// Libraries throw if they cannot start a thread or open a file. Their state is uncertain
+// afterwards, so no destructor of a static object may run.
+void exit_if_limit(const std::exception& failure) {
+  const auto limit = explain_limit(failure.what());
+  if (!limit || std::ferror(stdout) != 0) return;
+  std::fflush(stdout);
+  std::_Exit(report({ErrorCode::kIo, *limit}));
+}
+
+// One handler covers all threads, including those of libraries.
+void name_limits_at_terminate() {
+  static const std::terminate_handler usual = std::get_terminate();
+  std::set_terminate([] {
+    try {
+      if (const auto active = std::current_exception()) std::rethrow_exception(active);
+    } catch (const std::exception& failure) {
+      exit_if_limit(failure);
+    } catch (...) {
+      usual();
+    }
+    usual();
+  });
 }
 
 }  // namespace
@@ -193,6 +221,8 @@ void read_numbers_as_decimal(CLI::App& app) {
 }
 
 int run(const Program& program, int argc, const char* const* argv) {
+  raise_process_limits();
+  name_limits_at_terminate();
   CLI::App app(program.description, program.name);
   app.set_version_flag("--version", program.name + " " + STEWARD_VERSION);
   program.add_verbs(Verb(app));

@@ -1,6 +1,7 @@
 #include "process/exit_code.h"
 
 #include "common/journal.h"
+#include "common/process_limits.h"
 #include "process/output.h"
 #include "process/supervisor.h"
 
@@ -29,8 +30,10 @@ int code_of(ErrorCode code) {
 }  // namespace
 
 int report(const Error& error) {
-  remark("{}", log::for_standard_error(log::Level::kError, "steward: " + error.message + "\n"));
-  say_exit_reason(error.message);
+  const auto limit = explain_file_limit(error.message);
+  const std::string message = limit ? error.message + "; " + *limit : error.message;
+  remark("{}", log::for_standard_error(log::Level::kError, "steward: " + message + "\n"));
+  say_exit_reason(message);
   return code_of(error.code);
 }
 

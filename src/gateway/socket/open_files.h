@@ -7,8 +7,8 @@
 
 namespace steward::gateway {
 
-// Raises the process' limit of open files as far as it may be raised and `clients` need it. How
-// many clients there is room for: at most `clients`. Fails when there is none.
+// Raises the process's limit on open files as far as possible, and returns for how many of
+// `clients` there is room. It fails if there is none.
 Result<std::uint32_t> make_room_for(std::uint32_t clients, std::size_t servers = 0);
 
 }  // namespace steward::gateway

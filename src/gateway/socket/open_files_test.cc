@@ -34,13 +34,13 @@ Outcome with_limits(rlim_t soft, rlim_t hard, std::uint32_t clients) {
   return outcome;
 }
 
-TEST(OpenFiles, TheSoftLimitIsRaisedAsFarAsNeeded) {
+TEST(OpenFiles, TheSoftLimitIsRaisedToTheHardOne) {
   const Outcome raised = with_limits(256, 4000, 1000);
   EXPECT_EQ(raised.clients, 1000U);
-  EXPECT_EQ(raised.limit, 1096U);
+  EXPECT_EQ(raised.limit, 4000U);
   const Outcome enough = with_limits(2000, 4000, 1000);
   EXPECT_EQ(enough.clients, 1000U);
-  EXPECT_EQ(enough.limit, 2000U);
+  EXPECT_EQ(enough.limit, 4000U);
 }
 
 TEST(OpenFiles, ClientsAreFewerWhereTheHardLimitIsLow) {
