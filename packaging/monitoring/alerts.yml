@@ -544,6 +544,33 @@ groups:
             Check its disk and the kernel's log, and replace the disk if this happens again. See
             docs/recovery.md#a-servers-records-are-damaged.
 
+      - alert: StewardFilesLost
+        expr: |
+          steward:process:target and on (cluster, instance)
+            steward_state_files_lost{role!="gateway"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            has lost files of its store, and has not written them again.
+          description: >-
+            Do not stop or kill it, because it may hold the only copy. Its log says what it needs.
+            See docs/recovery.md#files-of-a-running-server-are-deleted.
+
+      - alert: StewardFilesRestored
+        expr: |
+          steward:process:target and on (cluster, instance)
+            increase(steward_state_files_restored_total{role!="gateway"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            has written files again that were deleted or replaced.
+          description: >-
+            Find what touches its data directory, because a stopped server would lose its data.
+            See docs/recovery.md#files-of-a-running-server-are-deleted.
+
       - alert: StewardDiskFilling
         expr: |
           steward:process:target and on (cluster, instance)

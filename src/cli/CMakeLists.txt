@@ -28,7 +28,7 @@ add_library(steward_verbs OBJECT
   status/reach.cc status/readmission_status.cc status/record_status.cc status/recovery_status.cc
   status/server_lists.cc status/slowness.cc status/status.cc status/status_table.cc
   status/refused_clients.cc
-  status/stored.cc status/stuck_status.cc
+  status/stored.cc status/stuck_status.cc status/store_loss.cc
   acl/acl_file.cc acl/file_passwords.cc acl/load_order.cc acl/redis_commands.cc
   acl/password_receipts.cc
   acl/acl.cc acl/rule_report.cc acl/typed_rule.cc client/own_rule.cc graph/user_marks.cc
@@ -77,6 +77,7 @@ steward_test(cli
     status/refused_clients.cc status/refused_clients_test.cc
     status/clock_status.cc status/clock_status_test.cc
     status/stuck_status.cc status/stuck_status_test.cc
+    status/store_loss.cc status/store_loss_test.cc
     client/renumbered_status.cc client/renumbered_status_test.cc
     status/epoch_status.cc status/epoch_status_test.cc status/server_lists.cc
     status/server_lists_test.cc status/status_table.cc status/status_table_test.cc

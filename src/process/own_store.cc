@@ -15,8 +15,9 @@ namespace {
 
 // The store reports another process's lock as kUnavailable, whose exit code means a failed
 // connection.
-Result<std::unique_ptr<storage::RocksStore>> open_store(const std::string& path) {
-  auto store = storage::RocksStore::open(path);
+Result<std::unique_ptr<storage::RocksStore>> open_store(
+    const std::string& path, const std::shared_ptr<storage::LossRecord>& losses) {
+  auto store = storage::RocksStore::open(path, {.losses = losses});
   if (!store && store.error().code == ErrorCode::kUnavailable) {
     return Error{ErrorCode::kIo, store.error().message};
   }
@@ -42,10 +43,11 @@ void announce_reading(const std::string& data) {
 
 }  // namespace
 
-Result<std::unique_ptr<storage::RocksStore>> open_own_store(const std::string& data,
-                                                            const OwnServer& own) {
+Result<std::unique_ptr<storage::RocksStore>> open_own_store(
+    const std::string& data, const OwnServer& own,
+    const std::shared_ptr<storage::LossRecord>& losses) {
   announce_reading(data);
-  auto store = open_store(data);
+  auto store = open_store(data, losses);
   if (!store) return store;
   const auto archive = (*store)->scan(kArchiveRecord);
   if (!archive) return archive.error();

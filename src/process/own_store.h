@@ -10,9 +10,10 @@
 namespace steward::process {
 
 // Opens or creates the store in the directory `data`. It refuses an archive of `steward graph`, and
-// the store of another server or cluster.
-Result<std::unique_ptr<storage::RocksStore>> open_own_store(const std::string& data,
-                                                            const OwnServer& own);
+// the store of another server or cluster. `losses` is as in storage::RocksStore::Options.
+Result<std::unique_ptr<storage::RocksStore>> open_own_store(
+    const std::string& data, const OwnServer& own,
+    const std::shared_ptr<storage::LossRecord>& losses);
 
 // Moves the damaged files out of `data`, and logs `why`. The server then knows that it has
 // forgotten its promises, and does not vote until the others have readmitted it.

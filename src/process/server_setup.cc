@@ -40,6 +40,8 @@ constexpr Duration kShortestRun = 1s;
 // Opening or closing the store and writing to the log can hang, and nothing else watches them.
 constexpr Duration kLongestStop = 60s;
 constexpr Duration kInvitationPause = 1s;
+// The watch over stuck work needs this long to see that the disk works again.
+constexpr Duration kPauseAfterRepair = 2s;
 constexpr const char* kUnsavedSteps = "the disk has not confirmed this server's last steps";
 
 Status check_role(const std::string& server, bool is_trusted_node, const Role& role) {
@@ -278,13 +280,23 @@ class Process {
     if (told_to_stop) {
       limit_stop();
       handover = hand_over(**host, own_.chain.current().config.timeouts.view_change);
-      if (!(*host)->stop_unless_stuck()) give_up_on_work((*host)->has_saved_steps());
+      if (!stop_after_repair(**host)) give_up_on_work((*host)->has_saved_steps());
     }
     deadline_.set_has_saved_steps((*host)->has_saved_steps());
     host->reset();
     if (!handover.empty()) log::info("{}", handover);
     if (!told_to_stop && needs_another_run()) return std::nullopt;
     return finish();
+  }
+
+  // A disk that is busy with lost files looks stuck, but an exit would lose them for good.
+  bool stop_after_repair(runtime::ServerHost& host) const {
+    if (host.stop_unless_stuck()) return true;
+    if (!deadline_.losses()->is_repairing()) return false;
+    log::warning("the server stops only when its lost files have been written again");
+    deadline_.await_repair();
+    std::this_thread::sleep_for(kPauseAfterRepair);
+    return host.stop_unless_stuck();
   }
 
   // It also logs what becomes of damaged records.
@@ -380,7 +392,7 @@ class Process {
     auto options = read_flags(flags_);
     if (!options) return options.error();
     supervisor_.describe(subject_of(own_));
-    auto store = open_own_store(flags_.data, own_);
+    auto store = open_own_store(flags_.data, own_, deadline_.losses());
     if (!store) return store.error();
     const auto has_seat = find_seat(**store, start_conditions_, own_);
     if (!has_seat) return has_seat.error();
@@ -436,7 +448,7 @@ class Process {
   const std::shared_ptr<replica::ProcessMemory> memory_ =
       std::make_shared<replica::ProcessMemory>();
   const std::shared_ptr<runtime::Telemetry::Lasting> measurements_ =
-      std::make_shared<runtime::Telemetry::Lasting>(monitor::is_status_counter);
+      std::make_shared<runtime::Telemetry::Lasting>(monitor::is_status_counter, deadline_.losses());
   replica::StartConditions start_conditions_{flags_.restored, flags_.hear_convicted};
   OwnServer own_;  // It changes only while no host runs.
   bool has_had_seat_ = own_.seat().has_value();
@@ -533,7 +545,7 @@ int run_host(const ServerFlags& flags, const Role& role) {
   if (file->local.compression == config::Compression::kIgnored) {
     log::warning("{}: {}", flags.cluster, config::kIgnoredCompression);
   }
-  Supervisor supervisor(subject_of(*own));
+  Supervisor supervisor(subject_of(*own), deadline.losses());
   if (const Status usable = check_data_link(flags.data); !usable) return report(usable.error());
   return Process(flags, role, supervisor, deadline, std::move(unlock), std::move(*own), file->local)
       .go();

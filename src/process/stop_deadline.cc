@@ -5,8 +5,10 @@
 #include <csignal>
 #include <cstdlib>
 #include <string_view>
+#include <system_error>
 #include <thread>
 #include <tuple>
+#include <utility>
 
 #include "process/exit_code.h"
 
@@ -14,6 +16,7 @@ namespace steward::process {
 namespace {
 
 constexpr Duration kPendingSignalPoll = 1s;
+constexpr Duration kRepairPoll = 100ms;
 constexpr Duration kLongestLastMessage = 2s;
 
 bool is_stop_signal_pending() {
@@ -27,11 +30,24 @@ bool is_stop_signal_pending() {
   std::_Exit(code);
 }
 
+// A process that has reached its limit on tasks can still stop cleanly, but without a deadline.
+template <class Work>
+bool try_in_background(Work work) try {
+  std::thread(std::move(work)).detach();
+  return true;
+} catch (const std::system_error&) {
+  return false;
+}
+
 }  // namespace
 
-void exit_soon(int code) { std::thread(exit_after, kLongestLastMessage, code).detach(); }
+void exit_soon(int code) {
+  try_in_background([code] { exit_after(kLongestLastMessage, code); });
+}
 
-void StopDeadline::begin() const { std::thread(&StopDeadline::expire, *this).detach(); }
+void StopDeadline::begin() const {
+  try_in_background([deadline = *this] { deadline.expire(); });
+}
 
 void StopDeadline::begin_at_unheard_signal() const {
   std::thread([deadline = *this] {
@@ -45,8 +61,13 @@ int StopDeadline::exit_code() const {
   return has_saved_steps() ? kExitOk : kExitError;
 }
 
+void StopDeadline::await_repair() const {
+  while (state_->losses->is_repairing()) std::this_thread::sleep_for(kRepairPoll);
+}
+
 void StopDeadline::expire() const {
   std::this_thread::sleep_for(limit_);
+  await_repair();
   const int code = exit_code();
   exit_soon(code);
   // The thread that hangs may hold the lock of the log.

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "common/time.h"
+#include "storage/loss_record.h"
 
 namespace steward::process {
 
@@ -23,6 +24,10 @@ class StopDeadline {
   // block_stop_signals().
   void begin_at_unheard_signal() const;
 
+  // The limit does not end a process that holds the only copy of lost files.
+  const std::shared_ptr<storage::LossRecord>& losses() const { return state_->losses; }
+  void await_repair() const;
+
   void set_has_saved_steps(bool has_saved) { state_->has_saved_steps = has_saved; }
   bool has_saved_steps() const { return state_->has_saved_steps; }
   void set_failure(int code) { state_->failure = code; }
@@ -35,6 +40,7 @@ class StopDeadline {
   struct State {
     std::atomic<bool> has_saved_steps = true;
     std::atomic<int> failure = kNoFailure;
+    const std::shared_ptr<storage::LossRecord> losses = std::make_shared<storage::LossRecord>();
   };
 
   [[noreturn]] void expire() const;

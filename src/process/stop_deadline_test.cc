@@ -22,6 +22,21 @@ TEST(StopDeadlineDeathTest, FailsIfStepsMayBeUnsaved) {
   EXPECT_EXIT(hang_while_stopping(false), ::testing::ExitedWithCode(1), "took too long");
 }
 
+void hang_during_a_repair() {
+  StopDeadline deadline(1ms);
+  deadline.losses()->set_repairing(true);
+  deadline.set_has_saved_steps(false);
+  deadline.begin();
+  std::this_thread::sleep_for(200ms);
+  deadline.set_has_saved_steps(true);
+  deadline.losses()->set_repairing(false);
+  std::this_thread::sleep_for(100s);
+}
+
+TEST(StopDeadlineDeathTest, WaitsUntilLostFilesAreWrittenAgain) {
+  EXPECT_EXIT(hang_during_a_repair(), ::testing::ExitedWithCode(0), "took too long");
+}
+
 TEST(StopDeadline, KeepsTheCodeOfAFailureUntilTheNextRun) {
   StopDeadline deadline(1ms);
   deadline.set_failure(65);

@@ -65,7 +65,8 @@ Duration arm_watchdog() {
 
 }  // namespace
 
-Supervisor::Supervisor(std::string subject) {
+Supervisor::Supervisor(std::string subject, std::shared_ptr<const storage::LossRecord> losses)
+    : losses_(std::move(losses)) {
   if (::secure_getenv("NOTIFY_SOCKET") == nullptr) return;
   const Duration timeout = arm_watchdog();
   if (timeout > Duration(0)) pause_ = std::min(pause_, timeout / 4);
@@ -107,7 +108,9 @@ void Supervisor::run() {
 
 void Supervisor::notify() {
   const auto now = monitor::Pages::Clock::now();
-  if (pages_.answer("/health", now).status == 200) notify_systemd("WATCHDOG=1");
+  const bool is_repairing = losses_ && losses_->is_repairing();
+  if (is_repairing) notify_systemd("EXTEND_TIMEOUT_USEC=60000000");
+  if (is_repairing || pages_.answer("/health", now).status == 200) notify_systemd("WATCHDOG=1");
   const http::Response readiness = pages_.answer("/ready", now);
   const std::string verdict = readiness.status == 200
                                   ? std::string(kReadyStatus)

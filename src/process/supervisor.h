@@ -3,6 +3,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 
 #include "common/time.h"
 #include "process/monitor/pages.h"
+#include "storage/loss_record.h"
 
 namespace steward::process {
 
@@ -25,8 +27,10 @@ inline constexpr std::string_view kReadyStatus = "ready; ";
 // A process has one at most. It is thread-safe.
 class Supervisor {
  public:
-  // `subject` is as for describe(). The process counts as starting until it publishes.
-  explicit Supervisor(std::string subject);
+  // `subject` is as for describe(). The process counts as starting until it publishes. While
+  // `losses` is being repaired, systemd is kept from killing the process, which has the only copy.
+  explicit Supervisor(std::string subject,
+                      std::shared_ptr<const storage::LossRecord> losses = nullptr);
   ~Supervisor();
   Supervisor(const Supervisor&) = delete;
   Supervisor& operator=(const Supervisor&) = delete;
@@ -44,6 +48,7 @@ class Supervisor {
   void run();
   void notify();
 
+  const std::shared_ptr<const storage::LossRecord> losses_;
   monitor::Pages pages_{{}};
   Duration pause_ = 500ms;
   std::string last_status_;  // Only notify() uses it.

@@ -1,20 +1,19 @@
 #include "storage/file_tape.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
-#include <tuple>
 #include <utility>
+
+#include "storage/held_files.h"
 
 namespace steward::storage {
 namespace {
 
-constexpr std::size_t kMostOpenFiles = 384;
 // To give blocks back can hold up all syncs of a file system for tenths of a second. So files that
 // were dropped are written over; beyond a few they go piece by piece, and beyond many at once.
 constexpr std::size_t kFewSpares = 4;
@@ -24,7 +23,6 @@ constexpr std::uint64_t kShrinkBytes = 2 << 20;
 constexpr std::uint64_t kWriteBehind = 1 << 20;
 // Files can be dropped only after a sync, so a writer that outruns the disk by so many has to wait.
 constexpr std::uint64_t kMostFilesBehind = 4;
-constexpr std::size_t kMostRestoredAtOnce = 4;
 
 // A solid-state disk serves about this many reads at once in the time of one.
 constexpr std::size_t kRequestReaders = 16;
@@ -43,6 +41,7 @@ bool is_bad_sector(int error) { return error == EIO || error == EBADMSG || error
 
 FileTape::FileTape(Options options, TapeSpan span)
     : options_(std::move(options)),
+      env_(rocksdb::NewCompositeEnv(options_.files)),
       end_(span.end),
       on_its_way_(span.end / kWriteBehind * kWriteBehind),
       synced_(span.end),
@@ -51,18 +50,18 @@ FileTape::FileTape(Options options, TapeSpan span)
       sweep_readers_(kSweepReaders, kMostSweepJobs) {}
 
 std::string FileTape::path_of(std::uint64_t number) const {
-  return options_.directory + "/" + std::to_string(number) + kSuffix;
+  return options_.directory + "/" + name_of(number);
 }
 
 Result<std::unique_ptr<FileTape>> FileTape::open(Options options, TapeSpan span) {
   std::vector<std::string> names;
-  const rocksdb::Status listed = options.env.GetChildren(options.directory, &names);
+  const rocksdb::Status listed = options.files->GetChildren(options.directory, {}, &names, nullptr);
   if (!listed.ok()) return to_error(listed, options.directory);
   std::unique_ptr<FileTape> tape(new FileTape(std::move(options), span));
   for (const std::string& name : names) {
     std::uint64_t number = 0;
     std::from_chars(name.data(), name.data() + name.size(), number);
-    if (name == std::to_string(number) + kSuffix) tape->in_use_.insert(number);
+    if (name == name_of(number)) tape->in_use_.insert(number);
   }
   tape->retire(0, tape->file_of(span.first));
   return tape;
@@ -71,26 +70,24 @@ Result<std::unique_ptr<FileTape>> FileTape::open(Options options, TapeSpan span)
 void FileTape::remove_files_beyond_end() {
   auto file = in_use_.upper_bound(file_of(end_));
   for (; file != in_use_.end(); file = in_use_.erase(file)) {
-    (void)options_.env.DeleteFile(path_of(*file));  // or else it is written over in its turn
+    (void)env_->DeleteFile(path_of(*file));  // or else it is written over in its turn
   }
 }
 
 // --- reading
 
 Result<std::shared_ptr<const Fd>> FileTape::reader(std::uint64_t number) {
-  const std::lock_guard lock(mutex_);
-  if (failed_) return *failed_;
-  if (const auto known = readers_.find(number); known != readers_.end()) return known->second;
+  {
+    const std::lock_guard lock(mutex_);
+    if (failed_) return *failed_;
+    if (!in_use_.contains(number)) return damaged(options_.directory, path_of(number) + " is lost");
+  }
+  if (auto held = options_.files->descriptor(name_of(number))) return held;
   const std::string path = path_of(number);
-  if (!in_use_.contains(number)) return damaged(options_.directory, path + " is lost");
   Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (fd.get() < 0 && errno == ENOENT) return damaged(options_.directory, path + " is lost");
   if (fd.get() < 0) return system_error("cannot open " + path, errno);
-  // Neither the oldest, which are being compacted, nor the newest.
-  if (readers_.size() == kMostOpenFiles) {
-    readers_.erase(std::next(readers_.begin(), kMostOpenFiles / 8));
-  }
-  return readers_[number] = std::make_shared<const Fd>(std::move(fd));
+  return std::make_shared<const Fd>(std::move(fd));
 }
 
 // A file system that cannot say what it has cached counts as cold. Threads may overwrite each
@@ -138,9 +135,9 @@ void FileTape::append(BytesView bytes) {
   failed_ = written.error();
 }
 
-rocksdb::Status FileTape::create_file(std::uint64_t number, BytesView content) const {
+rocksdb::Status FileTape::create_file(std::uint64_t number) const {
   const std::string path = path_of(number);
-  auto status = rocksdb::WriteStringToFile(&options_.env, content, path, !content.empty());
+  auto status = rocksdb::WriteStringToFile(env_.get(), {}, path, false);
   std::error_code ignored;  // the directory keeps others out as well
   std::filesystem::permissions(path, std::filesystem::perms(0600), ignored);
   give_to_owner_of(options_.directory, path);
@@ -149,25 +146,22 @@ rocksdb::Status FileTape::create_file(std::uint64_t number, BytesView content) c
 
 Status FileTape::begin_file() {
   const std::uint64_t number = file_of(end_);
-  restore_if_deleted(number);
   const std::string path = path_of(number);
-  rocksdb::Env& env = options_.env;
+  rocksdb::Env& env = *env_;
   rocksdb::Status status = env.FileExists(path);
   if (status.IsNotFound()) {
     const auto spare = take_spare(0);
     if (spare) status = env.RenameFile(path_of(*spare), path);
   }
-  if (status.IsNotFound() || status.IsPathNotFound()) status = create_file(number, {});
+  if (status.IsNotFound() || status.IsPathNotFound()) status = create_file(number);
   std::unique_ptr<rocksdb::RandomRWFile> opened;
   if (status.ok()) status = env.NewRandomRWFile(path, &opened, {});
   if (!status.ok()) return to_error(status, options_.directory);
   writer_ = std::move(opened);
-  std::unique_lock lock(mutex_);
+  const std::lock_guard lock(mutex_);
   in_use_.insert(number);
   unsynced_[number] = writer_;
-  lock.unlock();
-  const auto readable = reader(number);  // so that its deletion is noticed
-  return readable ? Status() : readable.error();
+  return {};
 }
 
 Status FileTape::write(BytesView bytes) {
@@ -216,50 +210,11 @@ Status FileTape::sync(TapeSpan span) {
   for (auto file = files.begin(); status.ok() && file != files.end(); ++file) {
     status = (*file)->Sync();
   }
-  if (status.ok() && named_ != last) status = sync_names(options_.env, options_.directory);
+  if (status.ok() && named_ != last) status = sync_names(*env_, options_.directory);
   if (!status.ok()) return to_error(status, options_.directory);
   named_ = last;
   synced_ = span.end;
   return {};
-}
-
-// --- files that are deleted under a running server
-
-// Reads through the open descriptor would go on to succeed, and hide the loss until a restart.
-std::size_t FileTape::restore_deleted() {
-  std::vector<std::uint64_t> open;
-  {
-    const std::lock_guard lock(mutex_);
-    for (const auto& [number, fd] : readers_) open.push_back(number);
-  }
-  for (auto file = open.begin(); file != open.end() && restored_ < kMostRestoredAtOnce; ++file) {
-    restore_if_deleted(*file);
-  }
-  return std::exchange(restored_, 0);
-}
-
-// What cannot be read stays zero, and the scrubber finds it.
-void FileTape::restore_if_deleted(std::uint64_t number) {
-  std::unique_lock lock(mutex_);
-  const auto known = readers_.find(number);
-  struct stat about {};
-  if (known == readers_.end() || ::fstat(known->second->get(), &about) != 0) return;
-  if (about.st_nlink > 0) return;
-  constexpr std::size_t kPage = 4096;
-  Bytes content(static_cast<std::size_t>(about.st_size), '\0');
-  for (std::size_t at = 0; at < content.size(); at += kPage) {
-    std::ignore = ::pread(known->second->get(), &content[at], std::min(kPage, content.size() - at),
-                          static_cast<off_t>(at));
-  }
-  readers_.erase(known);
-  rocksdb::Status status = create_file(number, content);
-  if (status.ok()) status = sync_names(options_.env, options_.directory);
-  if (!status.ok()) failed_ = to_error(status, options_.directory);
-  lock.unlock();
-  if (number == file_of(end_)) writer_ = nullptr;
-  (void)reader(number);
-  trimmed_ = {};  // a trim could not reach the deleted file
-  ++restored_;
 }
 
 // --- giving space back
@@ -268,7 +223,6 @@ void FileTape::restore_if_deleted(std::uint64_t number) {
 void FileTape::retire(std::uint64_t first_file, std::uint64_t end_file) {
   auto file = in_use_.lower_bound(first_file);
   for (; file != in_use_.end() && *file < end_file; file = in_use_.erase(file)) {
-    readers_.erase(*file);
     unsynced_.erase(*file);
     spares_.push_back(*file);
   }
@@ -290,7 +244,7 @@ bool FileTape::shrink_spare(std::size_t kept, std::uint64_t by) {
   std::error_code failed;
   const std::uint64_t bytes = std::filesystem::file_size(path, failed);
   if (failed || bytes <= by) {
-    (void)options_.env.DeleteFile(path);
+    (void)env_->DeleteFile(path);
     return true;
   }
   std::filesystem::resize_file(path, bytes - by, failed);

@@ -22,13 +22,15 @@
 
 namespace steward::storage {
 
+class HeldFiles;
+
 class FileTape final : public Tape, public BackgroundReads {
  public:
   static constexpr std::uint64_t kFileBytes = 32 << 20;
   static constexpr const char* kSuffix = ".records";
 
   struct Options {
-    rocksdb::Env& env;  // for all that a power cut may undo; outlives the tape
+    std::shared_ptr<HeldFiles> files;  // They are those of `directory`.
     std::string directory;
     std::uint64_t file_bytes = kFileBytes;  // tests use less
   };
@@ -43,7 +45,6 @@ class FileTape final : public Tape, public BackgroundReads {
   Status read(std::uint64_t address, Bytes& into) override;  // on any thread
   void release(TapeSpan gap) override;
   bool trim() override;
-  std::size_t restore_deleted() override;
   Status sync(TapeSpan span) override;
   void drop_before(std::uint64_t first) override;
 
@@ -60,26 +61,27 @@ class FileTape final : public Tape, public BackgroundReads {
   std::uint64_t rest_of_file(std::uint64_t address) const {
     return options_.file_bytes - offset_of(address);
   }
+  static std::string name_of(std::uint64_t number) { return std::to_string(number) + kSuffix; }
   std::string path_of(std::uint64_t number) const;
 
   Result<std::shared_ptr<const Fd>> reader(std::uint64_t number);
   ssize_t read_part(const Fd& fd, std::uint64_t address, std::span<char> into);
-  rocksdb::Status create_file(std::uint64_t number, BytesView content) const;
+  rocksdb::Status create_file(std::uint64_t number) const;
   Status begin_file();
   Status write(BytesView bytes);
   void write_behind();
-  void restore_if_deleted(std::uint64_t number);
   void retire(std::uint64_t first_file, std::uint64_t end_file);
   std::optional<std::uint64_t> take_spare(std::size_t kept);
   bool shrink_spare(std::size_t kept, std::uint64_t by);
 
   const Options options_;
+  const std::unique_ptr<rocksdb::Env>
+      env_;  // Everything that a power cut may undo goes through it.
 
   // These belong to the thread that appends.
   std::uint64_t end_;
   std::uint64_t on_its_way_;  // to the disk
   Writer writer_;             // of the file that `end_` is in
-  std::size_t restored_ = 0;  // files, since restore_deleted last told
   TapeSpan trimmed_;          // the files held no other bytes when it was last trimmed
 
   // These belong to the store's thread.
@@ -90,7 +92,6 @@ class FileTape final : public Tape, public BackgroundReads {
   std::uint64_t first_;  // of the durable span
   std::set<std::uint64_t> in_use_;
   std::vector<std::uint64_t> spares_;
-  std::map<std::uint64_t, std::shared_ptr<const Fd>> readers_;  // of some files in use
   std::map<std::uint64_t, Writer> unsynced_;
   std::optional<Error> failed_;
 

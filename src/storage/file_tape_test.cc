@@ -6,6 +6,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "storage/held_files.h"
+
 namespace steward::storage {
 namespace {
 
@@ -21,7 +23,11 @@ class TapeFiles : public ::testing::Test {
   ~TapeFiles() override { std::filesystem::remove_all(directory_); }
 
   void reopen(TapeSpan span) {
-    tape_ = std::move(*FileTape::open({*rocksdb::Env::Default(), directory_, kFile}, span));
+    if (files_) files_->close();
+    files_ = std::make_shared<HeldFiles>(rocksdb::FileSystem::Default(),
+                                         HeldFiles::Options{directory_, losses_, most_held_});
+    files_->guard(std::move(*lock_directory(directory_)));
+    tape_ = std::move(*FileTape::open({files_, directory_, kFile}, span));
     tape_->remove_files_beyond_end();
   }
   void keep(TapeSpan span) {
@@ -31,6 +37,10 @@ class TapeFiles : public ::testing::Test {
   Bytes read(std::uint64_t address) {
     Bytes bytes(4, '?');
     return tape_->read(address, bytes) ? bytes : "lost";
+  }
+  std::uint64_t losses() {
+    EXPECT_TRUE(files_->inspect_all().ok());
+    return losses_->summary().times;
   }
   std::ptrdiff_t files() const {
     return std::distance(std::filesystem::directory_iterator(directory_), {});
@@ -44,6 +54,9 @@ class TapeFiles : public ::testing::Test {
   }
 
   std::string directory_;
+  std::size_t most_held_ = SIZE_MAX;
+  std::shared_ptr<LossRecord> losses_ = std::make_shared<LossRecord>();
+  std::shared_ptr<HeldFiles> files_;
   std::unique_ptr<FileTape> tape_;
 };
 
@@ -97,9 +110,9 @@ TEST_F(TapeFiles, ThatAreLostDoNotKeepItFromGoingOn) {
 
 TEST_F(TapeFiles, ThatAreDeletedWhileOpenAreWrittenAgain) {
   tape_->append(Bytes(kFile + 8, 'x'));
-  EXPECT_EQ(tape_->restore_deleted(), 0U);
+  EXPECT_EQ(losses(), 0U);
   for (const char* name : {"/0.records", "/1.records"}) std::filesystem::remove(directory_ + name);
-  EXPECT_EQ(tape_->restore_deleted(), 2U);
+  EXPECT_EQ(losses(), 1U);
   tape_->append("more");
   keep({0, kFile + 12});
   reopen({0, kFile + 12});
@@ -113,13 +126,31 @@ TEST_F(TapeFiles, ThatAreDeletedBeforeTheFirstAppendOfARunOrTwiceKeepAllBytes) {
   EXPECT_EQ(read(0), "abcd");
   std::filesystem::remove(directory_ + "/0.records");
   tape_->append("efgh");
-  for (int time = 0; time < 2; ++time) {
-    EXPECT_EQ(tape_->restore_deleted(), 1U);
+  for (std::uint64_t time = 1; time <= 2; ++time) {
+    EXPECT_EQ(losses(), time);
     std::filesystem::remove(directory_ + "/0.records");
   }
-  EXPECT_EQ(tape_->restore_deleted(), 1U);
+  EXPECT_EQ(losses(), 3U);
   reopen({0, 8});
   EXPECT_EQ(read(2), "cdef");
+}
+
+TEST_F(TapeFiles, BeyondTheDescriptorsAreStillReadAndTheirLossIsReported) {
+  most_held_ = 2;
+  reopen({});
+  tape_->append(Bytes(10 * kFile, 'x'));
+  keep({0, 10 * kFile});
+  tape_->append("last");
+  std::vector<std::string> released;
+  for (std::uint64_t number = 0; number < 10; ++number) {
+    EXPECT_EQ(read(number * kFile), "xxxx");
+    const std::string name = std::to_string(number) + FileTape::kSuffix;
+    if (!files_->descriptor(name)) released.push_back(name);
+  }
+  ASSERT_EQ(released.size(), 9U);
+  std::filesystem::remove(directory_ + "/" + released[0]);
+  EXPECT_EQ(losses(), 1U);
+  EXPECT_FALSE(losses_->summary().is_repaired);
 }
 
 }  // namespace

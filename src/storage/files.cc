@@ -5,10 +5,25 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <filesystem>
 #include <system_error>
 #include <tuple>
 
+#include "common/process_limits.h"
+
 namespace steward::storage {
+namespace {
+
+// Without a slash at its end.
+Result<std::filesystem::path> absolute(const std::string& path) {
+  if (path.empty()) return bad_input("the name of the data directory is empty");
+  std::error_code failed;
+  const auto directory = std::filesystem::absolute(path, failed).lexically_normal();
+  if (failed) return system_error("cannot find the directory " + path, failed.value());
+  return directory.has_filename() ? directory : directory.parent_path();
+}
+
+}  // namespace
 
 Error system_error(const std::string& what, int error) {
   const auto code = error == EACCES || error == EPERM ? ErrorCode::kPermission : ErrorCode::kIo;
@@ -25,12 +40,30 @@ Error disk_is_full(const std::string& path) {
 }
 
 Error to_error(const rocksdb::Status& status, const std::string& path) {
-  if (status.IsCorruption()) return damaged(path, status.ToString());
+  // RocksDB calls a table that it cannot open corrupt, whatever the reason.
+  if (status.IsCorruption() && !explain_file_limit(status.ToString())) {
+    return damaged(path, status.ToString());
+  }
   // Newer versions of RocksDB wrap some errors, and keep only their text.
   const bool names_full_disk = status.ToString().ends_with(std::generic_category().message(ENOSPC));
   if (status.IsNoSpace() || names_full_disk) return disk_is_full(path);
   return {ErrorCode::kIo,
           "cannot read or write the data in " + path + " (" + status.ToString() + ")"};
+}
+
+// Makes the directory durable too: a power failure that took it away whole would let a server
+// forget its promises without noticing.
+Status create_directory(const std::string& path) {
+  const auto directory = absolute(path);
+  if (!directory) return directory.error();
+  std::error_code failed;
+  std::filesystem::create_directories(directory->parent_path(), failed);
+  if (failed) return system_error("cannot create the directories above " + path, failed.value());
+  if (::mkdir(directory->c_str(), 0700) != 0) {
+    if (errno == EEXIST) return {};
+    return system_error("cannot create the directory " + path, errno);
+  }
+  return sync_directory(directory->parent_path());
 }
 
 Status sync_directory(const std::string& path) {

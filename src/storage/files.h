@@ -32,6 +32,8 @@ Error damaged(const std::string& path, const std::string& what);
 Error disk_is_full(const std::string& path);
 Error to_error(const rocksdb::Status& status, const std::string& path);
 
+// Creates it with mode 0700, and its parents, unless it exists.
+Status create_directory(const std::string& path);
 Status sync_directory(const std::string& path);
 rocksdb::Status sync_names(rocksdb::Env& env, const std::string& path);  // the same through `env`
 

@@ -1,26 +1,26 @@
 #include "storage/rocks_store.h"
 
-#include <fcntl.h>
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/table.h>
 #include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <filesystem>
+#include <chrono>
+#include <condition_variable>
 #include <mutex>
 #include <random>
-#include <system_error>
+#include <stop_token>
+#include <thread>
 
 #include "common/pool_sizes.h"
+#include "common/process_limits.h"
 #include "common/processors.h"
 #include "storage/content_sum.h"
 #include "storage/file_tape.h"
 #include "storage/files.h"
+#include "storage/held_files.h"
 #include "storage/prose.h"
 #include "storage/read_only_tape.h"
 #include "storage/rocks_format.h"
@@ -35,6 +35,9 @@ namespace {
 
 // The first letter of every key of RocksDB but the seal's: what was written by our caller.
 constexpr char kData = 'd';
+
+// Nothing else would notice a loss in a store that is not written to.
+constexpr std::chrono::seconds kInspectionInterval{1};
 
 // The marker of a store that is being made, of which nothing was said yet.
 const std::string kNewMarker = std::string(StoreMarker::kName) + ".new";
@@ -65,30 +68,6 @@ Error to_open_error(rocksdb::Env& env, const rocksdb::Status& status, const std:
   return to_error(status, path);
 }
 
-// Without a slash at its end.
-Result<std::filesystem::path> absolute(const std::string& path) {
-  if (path.empty()) return bad_input("the name of the data directory is empty");
-  std::error_code failed;
-  const auto directory = std::filesystem::absolute(path, failed).lexically_normal();
-  if (failed) return system_error("cannot find the directory " + path, failed.value());
-  return directory.has_filename() ? directory : directory.parent_path();
-}
-
-// Makes the directory durable too: a power failure that took it away whole would let a server
-// forget its promises without noticing.
-Status create_directory(const std::string& path) {
-  const auto directory = absolute(path);
-  if (!directory) return directory.error();
-  std::error_code failed;
-  std::filesystem::create_directories(directory->parent_path(), failed);
-  if (failed) return system_error("cannot create the directories above " + path, failed.value());
-  if (::mkdir(directory->c_str(), 0700) != 0) {
-    if (errno == EEXIST) return {};
-    return system_error("cannot create the directory " + path, errno);
-  }
-  return sync_directory(directory->parent_path());
-}
-
 rocksdb::Options make_options(rocksdb::Env* env, const std::string& path,
                               std::size_t write_buffer_bytes) {
   rocksdb::BlockBasedTableOptions table;
@@ -106,7 +85,9 @@ rocksdb::Options make_options(rocksdb::Env* env, const std::string& path,
   options.target_file_size_base = 8 << 20;
   options.max_background_jobs = static_cast<int>(pool_sizes(usable_processors()).compacting);
   options.bytes_per_sync = 1 << 20;  // or the sync of a table stands before those of the log
-  options.max_open_files = 128;
+  options.max_open_files = static_cast<int>(std::min<std::uint64_t>(128, open_files_limit() / 8));
+  options.max_file_opening_threads = 1;      // RocksDB aborts if one of several cannot start.
+  options.max_manifest_file_size = 4 << 20;  // HeldFile keeps a copy in memory.
   options.paranoid_checks = true;
   // RocksDB sees only the sound beginning of each log (torn_logs.h), so it has nothing to forgive.
   options.wal_recovery_mode = rocksdb::WALRecoveryMode::kTolerateCorruptedTailRecords;
@@ -152,7 +133,8 @@ Result<std::vector<std::string>> list(rocksdb::Env& env, const std::string& path
   std::vector<std::string> names;
   if (const auto read = env.GetChildren(path, &names); !read.ok()) return to_error(read, path);
   std::erase_if(names, [](const std::string& name) {
-    return name == "." || name == ".." || name == "lost+found" || is_set_aside(name);
+    return name == "." || name == ".." || name == "lost+found" || is_set_aside(name) ||
+           name == HeldFiles::kTemporary;
   });
   return names;
 }
@@ -210,23 +192,34 @@ std::uint64_t draw_store_id() {
   return (std::uint64_t{random()} << 32) | random();
 }
 
+// The other three quarters of the descriptors are left to RocksDB and to the network.
+std::shared_ptr<HeldFiles> hold_files(const std::string& path, const RocksStore::Options& options) {
+  const rocksdb::Env& base = options.env != nullptr ? *options.env : *rocksdb::Env::Default();
+  return std::make_shared<HeldFiles>(
+      base.GetFileSystem(), HeldFiles::Options{path, options.losses, open_files_limit() / 4});
+}
+
 }  // namespace
 
 struct RocksStore::Impl {
-  Impl(std::string directory, const Options& options, Fd held)
+  Impl(std::string directory, const Options& options)
       : path(std::move(directory)),
-        env(options.env != nullptr ? options.env : rocksdb::Env::Default()),
+        files(hold_files(path, options)),
+        env(rocksdb::NewCompositeEnv(files)),
         db_env(with_torn_logs(*env, path)),
         tape_file_bytes(options.tape_file_bytes),
-        write_buffer_bytes(options.write_buffer_bytes),
-        lock(std::move(held)) {}
+        write_buffer_bytes(options.write_buffer_bytes) {}
+  ~Impl();
+  Impl(const Impl&) = delete;
+  Impl& operator=(const Impl&) = delete;
 
   std::string path;
-  rocksdb::Env* env;
+  std::shared_ptr<HeldFiles> files;
+  std::unique_ptr<rocksdb::Env> env;
   std::unique_ptr<rocksdb::Env> db_env;
   std::uint64_t tape_file_bytes;
   std::size_t write_buffer_bytes;
-  Fd lock;
+  std::optional<Fd> reader_lock;    // `files` holds the lock of a writer.
   std::unique_ptr<rocksdb::DB> db;  // closed before the lock is given back
   bool read_only = false;
   StoreMarker marker;
@@ -235,6 +228,8 @@ struct RocksStore::Impl {
   std::uint64_t synced_writes = 0;
   ContentTracker tracker;
   std::optional<Error> failed;
+  std::uint64_t replaced_logs = 0;
+  std::jthread inspector;
 
   std::string file(const std::string& name) const { return path + "/" + name; }
 
@@ -246,6 +241,10 @@ struct RocksStore::Impl {
   Status check(const StoreMarker::Content& marked);
   Status read_all(rocksdb::DB& from, std::optional<Seal>& found);
   rocksdb::Status write(const WriteBatch& batch, bool sync);
+  rocksdb::Status replace_cut_logs();
+  rocksdb::Status confirm_files();
+  void inspect_files();
+  void inspect_until(const std::stop_token& stop);
   void give_files_to_owner() const;
 
   // After one failure there are only failures.
@@ -277,7 +276,13 @@ Status RocksStore::Impl::open() {
   synced_writes = seal.of.writes;
   // Opening has made durable what was found, so that from now on it is what there is at least.
   const auto status = marker.open(*env, file(StoreMarker::kName), seal.of);
-  return status.ok() ? Status() : to_error(status, path);
+  if (!status.ok()) return to_error(status, path);
+  // A crash during a repair can have left this file.
+  if (const std::string left = file(HeldFiles::kTemporary); env->FileExists(left).ok()) {
+    env->DeleteFile(left).PermitUncheckedError();
+  }
+  inspector = std::jthread([this](const std::stop_token& stop) { inspect_until(stop); });
+  return {};
 }
 
 Status RocksStore::Impl::open_read_only() {
@@ -410,10 +415,46 @@ rocksdb::Status RocksStore::Impl::write(const WriteBatch& batch, bool sync) {
   return status;
 }
 
+// RocksDB has the content of its logs in memory, and a flush makes the logs obsolete. The caller
+// holds the mutex.
+rocksdb::Status RocksStore::Impl::replace_cut_logs() {
+  const std::uint64_t cut = files->cut_logs();
+  return std::exchange(replaced_logs, cut) == cut ? rocksdb::Status::OK() : db->Flush({});
+}
+
+// A sync proves nothing about a file that has lost its name. The caller holds the mutex.
+rocksdb::Status RocksStore::Impl::confirm_files() {
+  const Status whole = files->confirm();
+  return whole ? replace_cut_logs() : rocksdb::Status::IOError(whole.error().message);
+}
+
+// It also runs after a failed write, because earlier writes may exist only in the lost files.
+void RocksStore::Impl::inspect_files() {
+  if (files->inspect_all()) (void)guarded([this] { return replace_cut_logs(); });
+}
+
+void RocksStore::Impl::inspect_until(const std::stop_token& stop) {
+  std::mutex unshared;
+  std::unique_lock lock(unshared);
+  std::condition_variable_any never;
+  while (!never.wait_for(lock, stop, kInspectionInterval, [&] { return stop.stop_requested(); })) {
+    inspect_files();
+  }
+}
+
+// RocksDB may still finish a flush while it closes, so the last inspection comes after that.
+RocksStore::Impl::~Impl() {
+  db.reset();
+  (void)files->inspect_all();
+  files->close();
+}
+
 RocksStore::RocksStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 // Best effort: the marker may always lag behind.
 RocksStore::~RocksStore() {
+  impl_->inspector = {};
+  impl_->inspect_files();
   if (impl_->db && !impl_->failed) (void)impl_->marker.sync();
   if (!impl_->read_only) impl_->give_files_to_owner();
 }
@@ -429,7 +470,12 @@ Result<std::unique_ptr<RocksStore>> RocksStore::open(const std::string& path,
   }
   auto lock = lock_directory(path, options.read_only);
   if (!lock) return lock.error();
-  auto impl = std::make_unique<Impl>(path, options, std::move(*lock));
+  auto impl = std::make_unique<Impl>(path, options);
+  if (options.read_only) {
+    impl->reader_lock.emplace(std::move(*lock));
+  } else {
+    impl->files->guard(std::move(*lock));
+  }
   if (Status opened = options.read_only ? impl->open_read_only() : impl->open(); !opened) {
     return opened.error();
   }
@@ -442,15 +488,16 @@ Status RocksStore::write(const WriteBatch& batch, bool sync) {
     impl_->failed = impl_->failed.value_or(before.error());
   }
   const Status written = impl_->guarded([&] {
-    const auto status = impl_->write(batch, sync);
-    return status.ok() && sync ? impl_->marker.advance(impl_->seal.of.writes) : status;
+    auto status = impl_->write(batch, sync);
+    if (status.ok() && sync) status = impl_->marker.advance(impl_->seal.of.writes);
+    return status.ok() && sync ? impl_->confirm_files() : status;
   });
   if (written && sync && batch.tape) batch.tape->drop_before(batch.span.first);
   return written;
 }
 
 Result<std::shared_ptr<Tape>> RocksStore::open_tape(TapeSpan span) const {
-  auto tape = FileTape::open({*impl_->env, impl_->path, impl_->tape_file_bytes}, span);
+  auto tape = FileTape::open({impl_->files, impl_->path, impl_->tape_file_bytes}, span);
   if (!tape) return tape.error();
   if (impl_->read_only) {
     return std::shared_ptr<Tape>(std::make_shared<ReadOnlyTape>(std::move(*tape), span.end));
@@ -462,7 +509,10 @@ Result<std::shared_ptr<Tape>> RocksStore::open_tape(TapeSpan span) const {
 std::uint32_t RocksStore::required_rules() const { return impl_->marker.rules(); }
 
 Status RocksStore::require_rules(std::uint32_t rules) {
-  return impl_->guarded([&] { return impl_->marker.require_rules(rules); });
+  return impl_->guarded([&] {
+    const auto status = impl_->marker.require_rules(rules);
+    return status.ok() ? impl_->confirm_files() : status;
+  });
 }
 
 Result<std::vector<std::pair<Bytes, Bytes>>> RocksStore::scan(BytesView prefix) const {

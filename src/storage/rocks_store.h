@@ -7,12 +7,15 @@
 // a store and how many writes it holds at least (store_marker.h). open() reads and checks all of
 // it, before anything is changed. What it cannot find is an old copy of the whole directory, and,
 // after a power failure, that the very last writes are gone: see docs/protocols/state-loss.md.
+//
+// A file that is deleted or replaced while the store is open is written again (held_files.h).
 #pragma once
 
 #include <memory>
 #include <string>
 
 #include "storage/file_tape.h"
+#include "storage/loss_record.h"
 #include "storage/store.h"
 
 namespace steward::storage {
@@ -29,6 +32,9 @@ class RocksStore final : public Store {
     std::uint64_t tape_file_bytes = FileTape::kFileBytes;
     // RocksDB begins a new log whenever it has buffered this much.
     std::size_t write_buffer_bytes = 8 << 20;
+    // It learns of files that are lost while the store is open. With it, writes and the destructor
+    // wait for as long as the repair keeps failing (held_files.h).
+    std::shared_ptr<LossRecord> losses = nullptr;
   };
 
   // Opens, or creates with mode 0700, the directory `path`. An empty directory becomes a new store.

@@ -28,8 +28,6 @@ class Tape {
   virtual void release(TapeSpan gap) = 0;
   // For idle times: gives some of the space back that holds dropped bytes. True if there is more.
   virtual bool trim() { return false; }
-  // Writes a few files again that somebody has deleted while they were open. Returns their number.
-  virtual std::size_t restore_deleted() { return 0; }
 
   // --- the store's, on another one
   virtual Status sync(TapeSpan span) = 0;

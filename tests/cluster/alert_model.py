@@ -102,7 +102,8 @@ class Model:
         values: dict[str, int | str] = {
             "sequence": 50, "disk_size_bytes": 100, "disk_available_bytes": 16,
             "runtime_disk_write_seconds_sum": 9, "runtime_disk_write_seconds_count": 9,
-            "server_unanswered_seconds": 0, "server_repaired_bytes_total": 7}
+            "server_unanswered_seconds": 0, "server_repaired_bytes_total": 7,
+            "state_files_lost": 0, "state_files_restored_total": 2}
         if role != "executor":
             values |= {"hears_site_quorum": 1, "standstill_seconds": 0}
         if role != "trusted":

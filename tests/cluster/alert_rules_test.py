@@ -141,6 +141,9 @@ def resource_cases():
     yield "damage stays", Model().set("0.0", "server_damaged_ranges", 1), ["RecordsDamaged 0.0"]
     yield "damage is repaired", Model().set("0.0", "server_damaged_ranges", "0x12 1 0").set(
         "0.0", "server_repaired_bytes_total", "0x13 900"), ["RecordsRepaired 0.0"]
+    yield "files stay lost", Model().set("2.0", "state_files_lost", 1), ["FilesLost 2.0"]
+    yield "files are written again", Model().set("0.0", "state_files_lost", "0x12 1 0").set(
+        "0.0", "state_files_restored_total", "0x13 1"), ["FilesRestored 0.0"]
     yield "a disk fills", Model().set("2.0", "disk_available_bytes", 14), ["DiskFilling 2.0"]
     yield "one of two disks is slow", Model().set(
         "0.0 0.1", "runtime_disk_write_seconds_count", rising(100)).set(

@@ -16,6 +16,7 @@
 #include "cli/status/recovery_status.h"
 #include "cli/status/refused_clients.h"
 #include "cli/status/server_lists.h"
+#include "cli/status/store_loss.h"
 #include "cli/status/stuck_status.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
@@ -492,6 +493,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
                       find_dealt_apart(epoch, voters),
                       find_silent(epoch, statuses),
                       find_damaged(epoch, holders),
+                      find_store_losses(epoch, statuses),
                       find_stalled_transfers(epoch, statuses),
                       readmissions.is_stopped ? Problems() : find_waiting(epoch, voters),
                       find_forks(config, voters),

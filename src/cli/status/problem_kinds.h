@@ -129,6 +129,17 @@ inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({
      .sentence = "server {} has damaged records in {} range{}, {}",
      .excerpt = "has damaged records",
      .remedy = "See [damaged records](recovery.md#a-servers-records-are-damaged)."},
+    {.code = "files_lost",
+     .sentence = "server {} has lost files of its store, such as {}, {} ago, and has not written "
+                 "them again: do not stop or kill it, and read its log",
+     .excerpt = "has not written them again",
+     .remedy = "Keep the server running, and see [deleted "
+               "files](recovery.md#files-of-a-running-server-are-deleted)."},
+    {.code = "files_restored",
+     .sentence = "server {} has lost files of its store, such as {}, {} ago, and has written them "
+                 "again: find what deletes or replaces files in its data directory",
+     .excerpt = "has written them again",
+     .remedy = "Stop [what deletes them](recovery.md#files-of-a-running-server-are-deleted)."},
     {.code = "server_not_voting",
      .sentence = "server {} does not vote: it {}",
      .excerpt = "server {} does not vote",

@@ -36,6 +36,12 @@ inline constexpr metrics::Gauge kDiskSize{{
 inline constexpr metrics::Gauge kDiskAvailable{{
     "disk_available", kBytes, "",
     "The space that this process can still use on the file system of the data directory."}};
+inline constexpr metrics::Counter kFilesRestored{{
+    "state_files_restored", kEvents, "",
+    "Files of the data directory were deleted or replaced while in use, and were written again."}};
+inline constexpr metrics::Gauge kFilesLost{{
+    "state_files_lost", kBoolean, "",
+    "Whether the data directory lacks files that this server has not written again."}};
 inline constexpr metrics::Gauge kSequence{{
     "sequence", kObjects, "",
     "The sequence number of the last batch that was executed."}};

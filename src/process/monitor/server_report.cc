@@ -192,6 +192,12 @@ void add_recovery(const StatusReply& status, Samples& samples) {
   samples.add(counters::kBacklogBytes, status.backlog().bytes());
 }
 
+void add_store_loss(const wire::StoreLoss& loss, Samples& samples) {
+  const bool is_incomplete = loss.times() > 0 && !loss.is_repaired();
+  samples.add(counters::kFilesRestored, loss.times() - (is_incomplete ? 1 : 0));
+  samples.add_flag(counters::kFilesLost, is_incomplete);
+}
+
 void add_clock(const wire::ClockStatus& clock, Samples& samples) {
   samples.add(counters::kClock, clock.own_ms());
   samples.add(counters::kAgreedTime, clock.agreed_ms());
@@ -252,6 +258,7 @@ Report server_report(const Epoch& epoch, const StatusReply& status, Samples samp
   samples.add(counters::kTransferFetched, status.transfer().fetched_bytes());
   samples.add(counters::kTransferGiven, status.transfer().given_bytes());
   add_recovery(status, samples);
+  add_store_loss(status.store_loss(), samples);
   if (site.holds_state(status.server())) add_state(status, samples);
   if (status.has_clock()) add_clock(status.clock(), samples);
   if (!site.is_executor(status.server())) {

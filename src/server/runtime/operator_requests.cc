@@ -18,12 +18,14 @@ std::uint64_t unix_second() { return static_cast<std::uint64_t>(std::time(nullpt
 
 OperatorRequests::OperatorRequests(const ClusterConfig& config,
                                    const crypto::KeyDirectory& directory, storage::Store& store,
-                                   const StateMachine* service, std::string folder)
+                                   const StateMachine* service, std::string folder,
+                                   storage::LossRecord* losses)
     : config_(config),
       directory_(directory),
       store_(store),
       service_(service),
       folder_(std::move(folder)),
+      losses_(losses),
       marked_rules_(store.required_rules()) {}
 
 bool OperatorRequests::handles(const wire::ClientMessage& request) const {
@@ -87,6 +89,7 @@ void OperatorRequests::before_step() {
 
 void OperatorRequests::note_updates() {
   if (!index_) return;
+  if (index_->restore_file() && losses_ != nullptr) losses_->note_loss({Passages::kFileName});
   if (const auto account = service_->account()) {
     index_->note(std::exchange(second_, unix_second()), account->next_number);
   }

@@ -11,6 +11,7 @@
 #include "net/links.h"
 #include "server/runtime/passages.h"
 #include "steward/state_machine.h"
+#include "storage/loss_record.h"
 #include "storage/store.h"
 
 namespace steward::runtime {
@@ -18,9 +19,10 @@ namespace steward::runtime {
 class OperatorRequests {
  public:
   // All references outlive this object. `folder` is that of the store, or empty. A trusted
-  // node has no `service`.
+  // node has no `service`. `losses` learns when the file of the index is lost.
   OperatorRequests(const ClusterConfig& config, const crypto::KeyDirectory& directory,
-                   storage::Store& store, const StateMachine* service, std::string folder);
+                   storage::Store& store, const StateMachine* service, std::string folder,
+                   storage::LossRecord* losses = nullptr);
 
   // --- Any thread may call these.
 
@@ -50,6 +52,7 @@ class OperatorRequests {
   storage::Store& store_;
   const StateMachine* const service_;
   const std::string folder_;
+  storage::LossRecord* const losses_;
   std::atomic<std::uint32_t> marked_rules_;
   std::optional<Passages> index_;  // only with accountability
   std::uint64_t second_ = 0;       // of the last step

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
+#include <system_error>
 #include <utility>
 
 #include "common/bytes.h"
@@ -26,6 +28,7 @@ Passages::Passages(std::string path, std::uint64_t now, std::uint64_t end, std::
     if (next.last < next.first || next.end <= before.end) break;
     passages_.push_back(before = next);
   }
+  was_whole_ = in.eof() && in.gcount() == 0;
   add({std::min(before.last, now), now, end});
 }
 
@@ -58,9 +61,21 @@ void Passages::write(std::size_t from) {
   const std::string path = from == 0 ? path_ + ".new" : path_;
   std::ofstream out(path, std::ios::binary | (from == 0 ? std::ios::trunc : std::ios::app));
   is_written_ = out << bytes << std::flush && std::rename(path.c_str(), path_.c_str()) == 0;
+  was_whole_ = is_written_;
   if (!is_written_ && !std::exchange(has_warned_, true)) {
     log::warning("cannot write {}: after a restart `steward graph wrote` will know less", path);
   }
+}
+
+bool Passages::restore_file() {
+  std::error_code missing;
+  const bool is_whole =
+      std::filesystem::file_size(path_, missing) == passages_.size() * kPassageBytes;
+  if (passages_.empty() || is_whole) return false;
+  const bool is_lost = std::exchange(was_whole_, false);
+  if (is_lost) log::error("something has deleted or replaced {}; writing it again", path_);
+  write(0);
+  return is_lost;
 }
 
 wire::PassagesReply Passages::answer(const wire::PassagesRequest& request) const {

@@ -25,6 +25,9 @@ class Passages {
   // The updates before `end` that are new have passed in this second.
   void note(std::uint64_t second, std::uint64_t end) { add({second, second, end}); }
 
+  // Writes the file again unless it holds all passages. Returns true if it has just been lost.
+  bool restore_file();
+
   wire::PassagesReply answer(const wire::PassagesRequest& request) const;
 
  private:
@@ -42,6 +45,7 @@ class Passages {
   const std::uint64_t started_;
   std::vector<Passage> passages_;  // by their ends; a clock may be set back
   bool is_written_ = false;        // the file holds them all, and nothing else
+  bool was_whole_ = false;         // It had the right length when it was last read or written.
   bool has_warned_ = false;
 };
 

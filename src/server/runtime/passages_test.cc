@@ -25,6 +25,23 @@ class PassagesTest : public testing::Test {
   const std::string path_ = testing::TempDir() + "passages" + std::to_string(getpid());
 };
 
+TEST_F(PassagesTest, OutlastTheLossOfTheirFile) {
+  {
+    Passages passages(path_, 100, 0);
+    EXPECT_FALSE(passages.restore_file());
+    passages.note(100, 5);
+    EXPECT_FALSE(passages.restore_file());
+    std::filesystem::remove(path_);
+    passages.note(110, 9);
+    EXPECT_TRUE(passages.restore_file());
+    EXPECT_FALSE(passages.restore_file());
+  }
+  Passages passages(path_, 200, 9);
+  std::filesystem::remove(path_);
+  EXPECT_TRUE(passages.restore_file());
+  EXPECT_EQ(between(Passages(path_, 300, 9), 0, 100), Span(0, 5));
+}
+
 TEST_F(PassagesTest, OutlastARestartAndAClockThatWasWrong) {
   {
     Passages passages(path_, 100, 0);

@@ -8,6 +8,7 @@
 #include "common/wall_clock.h"
 #include "crypto/secret.h"
 #include "server/runtime/counters.h"
+#include "server/runtime/failure_text.h"
 #include "wire/schema.h"
 
 namespace steward::runtime {
@@ -56,7 +57,7 @@ ServerHost::ServerHost(ServerHostOptions options)
       telemetry_(options_.config, *options_.directory, Telemetry::Clock::now(),
                  options_.measurements),
       operators_(options_.config, *options_.directory, *options_.store,
-                 options_.state_machine.get(), options_.folder),
+                 options_.state_machine.get(), options_.folder, telemetry_.losses()),
       heavy_keys_(options_.config),
       old_clients_(options_.directory),
       readiness_(options_.check_next),
@@ -225,7 +226,7 @@ bool ServerHost::answer_if_stuck(net::ClientConnectionId connection,
   auto status = watch_.status(has_ended_);
   if (!status) return false;
   status->set_id(request.id());
-  Telemetry::add_process_status(*status, links_->stats());
+  telemetry_.add_process_status(*status, links_->stats());
   wire::ClientMessage message;
   *message.mutable_status_reply() = std::move(*status);
   links_->send_client(connection, message.SerializeAsString());
@@ -588,8 +589,7 @@ void ServerHost::answer(step::ToClient answer, bool executed) {
 // A server whose disk has failed stops at once: whatever it said after that could not be kept.
 void ServerHost::fail(const Error& error) {
   if (failed_.exchange(true)) return;
-  const bool damage = error.code == ErrorCode::kCorrupt;
-  log::error("{}: {}", damage ? "a step is abandoned" : "the disk failed, stopping", error.message);
+  log::error("{}", describe_failure(error));
   if (options_.on_fatal) options_.on_fatal(error);
 }
 

@@ -58,6 +58,16 @@ void add_peers(const net::LinksStats& links, wire::StatusReply& reply) {
   }
 }
 
+void add_store_loss(const storage::LossRecord::Summary& summary, wire::StatusReply& reply) {
+  if (summary.times == 0) return;
+  wire::StoreLoss& loss = *reply.mutable_store_loss();
+  loss.mutable_files()->Assign(summary.files.begin(), summary.files.end());
+  loss.set_times(summary.times);
+  loss.set_since_us(
+      static_cast<std::uint64_t>((Telemetry::Clock::now() - summary.noticed_at) / 1us));
+  loss.set_is_repaired(summary.is_repaired);
+}
+
 void add_compression(const net::LinksStats& links, wire::StatusReply& reply) {
   net::CompressionStats sum;
   for (const net::PeerStats& peer : links.peers) {
@@ -132,7 +142,8 @@ void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
   add_earlier_runs(status, now);
 }
 
-void Telemetry::add_process_status(wire::StatusReply& reply, const net::LinksStats& links) {
+void Telemetry::add_process_status(wire::StatusReply& reply, const net::LinksStats& links) const {
+  add_store_loss(lasting_->losses->summary(), reply);
   add_peers(links, reply);
   reply.mutable_refused_clients()->Assign(links.refused_clients.begin(),
                                           links.refused_clients.end());

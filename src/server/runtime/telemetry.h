@@ -18,6 +18,7 @@
 #include "server/runtime/scrub_clock.h"
 #include "server/runtime/standstill.h"
 #include "server/runtime/window_watch.h"
+#include "storage/loss_record.h"
 
 namespace steward::runtime {
 
@@ -33,8 +34,12 @@ class Telemetry {
 
   // The measurements that a process keeps from one epoch to the next.
   struct Lasting {
-    explicit Lasting(CounterTotals::IsCounter is_counter) : totals(std::move(is_counter)) {}
+    explicit Lasting(
+        CounterTotals::IsCounter is_counter,
+        std::shared_ptr<storage::LossRecord> record = std::make_shared<storage::LossRecord>())
+        : losses(std::move(record)), totals(std::move(is_counter)) {}
 
+    const std::shared_ptr<storage::LossRecord> losses;
     CounterTotals totals;
     Latency latency;
     ScrubClock scrub_clock;
@@ -60,7 +65,8 @@ class Telemetry {
   void add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
                   Clock::time_point now);
   // Any thread may call this. It adds the part of that which needs no earlier status.
-  static void add_process_status(wire::StatusReply& reply, const net::LinksStats& links);
+  void add_process_status(wire::StatusReply& reply, const net::LinksStats& links) const;
+  storage::LossRecord* losses() const { return lasting_->losses.get(); }
   metrics::Samples latencies() const { return latency_.histograms(); }
 
  private:

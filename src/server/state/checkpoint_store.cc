@@ -83,7 +83,6 @@ void CheckpointStore::on_timer(std::uint64_t number, IdleCompaction::Stable stab
   if (number != 0) return compaction_.on_work_timer();
   // The pages pin the records as they were when the state's digest was last computed.
   if (compaction_.is_idle() && execution_.rules().has(Feature::kRecords)) (void)execution_.digest();
-  if (snapshots_.forest().restore_deleted_files() > 0) box_.count(counters::kFilesRestored);
   compaction_.on_look_timer(stable, repaired_bytes);
 }
 

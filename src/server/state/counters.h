@@ -28,10 +28,6 @@ inline constexpr metrics::Counter kSnapshotForbidden{{
 inline constexpr metrics::Counter kClockReports{{
     "state_clock_reports", kEvents, "clock: reported",
     "This server has reported its clock, because a deadline has passed."}};
-inline constexpr metrics::Counter kFilesRestored{{
-    "state_files_restored", kEvents,
-    "records: files were deleted while in use, and have been written again",
-    "Files of the node log were deleted while in use, and have been written again."}};
 inline constexpr metrics::Counter kTransferForeignPeer{{
     "state_transfer_foreign_peer", kMessages, "transfer: not of this site",
     "A message of a state transfer came from a server that takes no part in it."}};

@@ -86,7 +86,6 @@ class Forest {
   // One pass over all roots, `bytes` at a time, after which the tape holds no waste. True: done.
   void begin_full_pass();
   bool continue_full_pass(std::uint64_t bytes);
-  std::size_t restore_deleted_files() { return tape_->restore_deleted(); }
   bool trim() { return tape_->trim(); }
   std::uint64_t live_bytes() const;  // of the trees, about
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "storage/file_tape.h"
+#include "storage/held_files.h"
 #include "storage/records/damage.h"
 #include "storage/records/testing/cold_disk.h"
 #include "storage/records/testing/holder.h"
@@ -83,7 +84,9 @@ class StoreWithFiles final : public storage::testing::MemoryStore {
   StoreWithFiles& operator=(const StoreWithFiles&) = delete;
 
   Result<std::shared_ptr<storage::Tape>> open_tape(storage::TapeSpan span) const override {
-    auto tape = storage::FileTape::open({*rocksdb::Env::Default(), directory_, 64 << 10}, span);
+    const auto files = std::make_shared<storage::HeldFiles>(
+        rocksdb::FileSystem::Default(), storage::HeldFiles::Options{directory_});
+    auto tape = storage::FileTape::open({files, directory_, 64 << 10}, span);
     return std::shared_ptr<storage::Tape>(std::move(*tape));
   }
 
