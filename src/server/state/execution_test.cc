@@ -202,15 +202,17 @@ TEST_F(Origins, AreToldAResultThatIsNotKept) {
 }
 
 TEST_F(Origins, LoseNoResultOfAWriteToReadsFromVersion10On) {
-  for (const std::uint32_t rules : {9U, 10U}) {
-    run(order(*keys_.client, rules - 8, rules));
-    const std::uint64_t write = rules * 100;
+  std::uint64_t raises = 0;
+  for (const auto& [version, of_write] :
+       {std::pair{9U, wire::OUTCOME_RESULT_GONE}, {10U, wire::OUTCOME_EXECUTED}}) {
+    run(order(*keys_.client, ++raises, version));
+    const std::uint64_t write = raises * 100;
     run(a_, write, 1, Bytes(100 << 10, 'x'));
     const auto read = run(a_, write + 1, 1, Bytes(limits::kMaxResultBytes / 2, 'y'), true);
     run(a_, write + 2, 1, Bytes(limits::kMaxResultBytes / 2, 'y'), true);
     EXPECT_TRUE(read.at(0).is_read());
     EXPECT_GE(read.at(0).result().size(), limits::kMaxResultBytes / 2);
-    EXPECT_EQ(told(a_, write, 1), rules == 9 ? wire::OUTCOME_RESULT_GONE : wire::OUTCOME_EXECUTED);
+    EXPECT_EQ(told(a_, write, 1), of_write);
     EXPECT_EQ(told(a_, write + 1, 1), wire::OUTCOME_RESULT_GONE);
   }
 }
