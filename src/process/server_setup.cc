@@ -375,6 +375,7 @@ class Process {
   std::size_t copies() const { return own_.seat() ? copies_in_site(*own_.seat()) : SIZE_MAX; }
 
   int exit_code_after(ErrorCode failure, int usual) const {
+    if (failure == ErrorCode::kBadInput) return kExitBadInput;  // A restart would not help.
     return failure == ErrorCode::kCorrupt ? static_cast<int>(flags_.damage_exit_code) : usual;
   }
 

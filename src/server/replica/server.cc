@@ -27,6 +27,7 @@
 #include "server/state/record_maintenance.h"
 #include "server/state/transfer/state_transfer.h"
 #include "server/step/timer_owners.h"
+#include "server/step/unusable_snapshot.h"
 #include "wire/sessions.h"
 #include "wire/status_counters.h"
 
@@ -227,6 +228,8 @@ Status WiredServer::replay_only() try {
   (void)execution_.take_executed();
   box_.output() = {};
   return {};
+} catch (const step::UnusableSnapshot& failure) {
+  return failure.error;
 } catch (const records::Unreadable& failure) {
   return failure.error;
 }
@@ -238,15 +241,15 @@ step::Output WiredServer::start() try {
   quarantine_.start();
   if (delays_start()) ask_for_newer_snapshot();
   return finish_step();
+} catch (const step::UnusableSnapshot& failure) {
+  return abandon_step({failure.error, {}});
 } catch (const records::Unreadable& failure) {
   return abandon_step(failure);
 }
 
 // `installed` certifies a snapshot that has just replaced the stored one.
 void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& installed) {
-  // The pages match their digest, so a failure to load them is this server's own bug.
-  const bool loaded = load_snapshot();
-  STEWARD_CHECK(loaded);
+  step::require_loaded(load_snapshot());
   has_started_ = true;
   // An earlier run has logged the commands in the server's own snapshot.
   if (!installed && !withheld_) (void)execution_.admin_log().take_lines();
@@ -300,6 +303,8 @@ step::Output WiredServer::step(Input input, Duration now) try {
       [&](Answered& in) { on_initial_state(handover_.on_reply(in.member, in.reply)); }};
   std::visit(take, input);
   return finish_step();
+} catch (const step::UnusableSnapshot& failure) {
+  return abandon_step({failure.error, {}});
 } catch (const records::Unreadable& failure) {
   return abandon_step(failure);
 }

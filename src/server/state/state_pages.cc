@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "server/state/state_conversion.h"
+#include "server/step/unusable_snapshot.h"
 #include "service/built_in.h"
 #include "storage/records/tree.h"
 
@@ -147,11 +148,10 @@ void StatePages::install(Sequence sequence) {
   pages_.replace(std::move(after));
   const bool is_converted = sequence == 0 && convert_initial_state(built_in_of(service_), pages_);
   if (backlog_.bytes() > 0) backlog_.flush(pages_);
-  // The other sites have certified the snapshot, so a failure to load it is this server's own bug.
-  const bool loaded = load(is_converted ? nullptr : &before);
+  step::require_loaded(load(is_converted ? nullptr : &before));
   if (is_converted) restore_.abandon();  // Its snapshot has the other form.
   if (sequence == 0) progress_.begin_epoch();
-  STEWARD_CHECK(loaded && progress_.executed() == sequence);
+  STEWARD_CHECK(progress_.executed() == sequence);
 }
 
 }  // namespace steward::state

@@ -175,7 +175,7 @@ bool Machine::abandons(step::Output& output) {
   if (!output.failure) return false;
   if (!has_rotted_ || output.failure->code != ErrorCode::kCorrupt) {
     checker_->violation("storage: server " + to_string(self_) +
-                        " cannot read records that nobody has damaged");
+                        " fails, but nobody has damaged it: " + output.failure->message);
   }
   if (env_.tell) env_.tell("server " + to_string(self_), "abandons a step: damaged records");
   (void)disk_.write(std::exchange(output, {}).write, true);

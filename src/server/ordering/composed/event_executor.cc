@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "server/step/unusable_snapshot.h"
 
 namespace steward::ordering {
 
@@ -170,9 +171,8 @@ void EventExecutor::fetch_vouched_checkpoint() {
 void EventExecutor::install(const wire::StableCheckpoint& certificate) {
   if (certificate.sequence() <= parts_.machine.executed()) return state_.transfers.discard();
   probe<"server installs a snapshot of its site">();
-  // A correct server has vouched for it, so a failure to load it is this server's own bug.
-  const bool loaded = parts_.machine.load(state_.transfers.install(changed_pages()));
-  STEWARD_CHECK(loaded && parts_.machine.executed() == certificate.sequence());
+  step::require_loaded(parts_.machine.load(state_.transfers.install(changed_pages())));
+  STEWARD_CHECK(parts_.machine.executed() == certificate.sequence());
   parts_.votes.disarm_all();
   parts_.queue.forget_drawn();
   report_installed(certificate);

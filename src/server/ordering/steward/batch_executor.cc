@@ -10,6 +10,7 @@
 #include "server/ordering/core_effects.h"
 #include "server/ordering/promises.h"
 #include "server/ordering/recovery/epoch_recovery.h"
+#include "server/step/unusable_snapshot.h"
 
 namespace steward::ordering {
 namespace {
@@ -190,8 +191,8 @@ void BatchExecutor::on_fetched(const step::Fetched& fetched) {
   if (!fetched.certificate) return;
   if (!wants(*checkpoint_in(*fetched.certificate))) return state_.transfers.discard();
   probe<"server of Steward installs a snapshot">();
-  const bool loaded = parts_.renewals.load(state_.transfers.install({}));
-  STEWARD_CHECK(loaded && state_.order.executed() == fetched.certificate->sequence());
+  step::require_loaded(parts_.renewals.load(state_.transfers.install({})));
+  STEWARD_CHECK(state_.order.executed() == fetched.certificate->sequence());
   parts_.pool.forget_settled();
   report_installed(*fetched.certificate);
   step(progress_of_order(state_.order, false));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/check.h"
+#include "server/step/unusable_snapshot.h"
 
 namespace steward::state {
 
@@ -73,10 +74,9 @@ step::OrderingPages StateTransfer::install(const PageChanges& changed) {
   snapshots_.pages().apply(changed, 0);
   execution_.pages().flush();
   replaced_ = snapshots_.replace(std::move(snapshot.pages));
-  // A correct server has vouched for it, so a failure to load it is this server's own bug.
-  const bool loaded = execution_.pages().load(&replaced_);
+  step::require_loaded(execution_.pages().load(&replaced_));
   const auto digest = crypto::Digest::from(snapshot.certificate.digest());
-  STEWARD_CHECK(loaded && digest.has_value());
+  STEWARD_CHECK(digest.has_value());
   snapshots_.installed(snapshot.certificate.sequence(), *digest);
   return ordering_pages();
 }
