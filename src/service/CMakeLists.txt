@@ -52,5 +52,6 @@ steward_test(guarded_store
     store/checked_command_test.cc store/collection_call_test.cc store/store_parts_test.cc
     store/full_store_test.cc store/range_removal_test.cc store/work_factor_test.cc
   DEPS steward_service HEADERS wire JOINED)
+steward_test(titles SOURCES audit/titles_test.cc DEPS steward_service HEADERS wire CI LongTitles.*)
 steward_test(script_room SOURCES store/script_room_test.cc DEPS steward_service HEADERS wire
   SOAK *.IsAsRecorded*)

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "common/readable.h"
 #include "process/output.h"
 #include "service/access/rule_table.h"
 
@@ -42,7 +43,7 @@ void print_user_rule(const std::string& name, const kv::AccessRule& rule) {
 void print_key_rule(const std::string& name, const kv::AccessRule* rule, KeyStanding standing) {
   const char* role = standing.is_operator ? " (an operator)" : "";
   fmt::print("key {} {}{}\n", name,
-             rule == nullptr ? "has no rule" : kv::describe_rule(*rule, true),
+             rule == nullptr ? "has no rule" : escape_unreadable(kv::describe_rule(*rule, true)),
              standing.exists ? role : " (not in the cluster)");
 }
 
@@ -80,7 +81,7 @@ std::string describe_user(const std::string& name, kv::AccessRule rule) {
   const int count = rule.passwords_size();
   rule.clear_passwords();
   return fmt::format(
-      "user {} {}{}", name, kv::describe_rule(rule, false),
+      "user {} {}{}", name, escape_unreadable(kv::describe_rule(rule, false)),
       count == 0 ? "" : fmt::format(" ({} password{})", count, count == 1 ? "" : "s"));
 }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "cli/client/presentable.h"
+#include "service/request/shown_key.h"
 
 namespace steward::cli {
 namespace {
@@ -48,8 +48,8 @@ Result<std::vector<ValueReader>> KeyCopier::readers_by_type(std::span<const Byte
       if (const auto type = key_type_named(reply.simple())) {
         readers.emplace_back(keys.front(), *type, members_per_page);
       } else if (reply.simple() != "none") {
-        return bad_input("this program does not know the type of the key '" +
-                         presentable(keys.front()) + "': use the servers' release");
+        return bad_input("this program does not know the type of the key " +
+                         kv::shown_key(keys.front()) + ": use the servers' release");
       }
       keys = keys.subspan(1);
     }
@@ -90,8 +90,8 @@ Status KeyCopier::copy_alone(const Bytes& key) {
     if (*end != ValuePage::Kind::kChanged) return {};
   }
   return Error{ErrorCode::kUnavailable,
-               "the key '" + presentable(key) +
-                   "' is a long list whose elements keep moving, or it keeps changing its type: "
+               "the key " + kv::shown_key(key) +
+                   " is a long list whose elements keep moving, or it keeps changing its type: "
                    "pause the clients that change it, or use --snapshot"};
 }
 

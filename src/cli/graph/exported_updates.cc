@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "accountability/unknown_past.h"
+#include "common/readable.h"
 
 namespace steward::cli {
 
@@ -92,7 +93,7 @@ Result<std::vector<ExportedNode>> ExportedUpdates::take(const audit::Answer& ans
     if (info.client() >= names.size()) {
       return bad_input("the answer names a client that it does not have");
     }
-    const std::string title = info.title().empty() ? "update" : info.title();
+    const std::string title = info.title().empty() ? "update" : escape_unreadable(info.title());
     out.push_back({client_named(names[info.client()]), info.update(), std::move(*cells),
                    clean_name(fmt::format("{}={}", title, info.update()))});
   }

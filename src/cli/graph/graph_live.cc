@@ -16,6 +16,7 @@
 #include "cli/graph/graph_start.h"
 #include "cli/graph/live_graph.h"
 #include "cli/graph/user_marks.h"
+#include "common/readable.h"
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
@@ -48,8 +49,6 @@ audit::View view_of(const GraphLiveFlags& flags) {
 const char* to_string(audit::UpdateLabel label) {
   return accountability::to_string(static_cast<accountability::Label>(label));
 }
-
-std::string clean(const std::string& text) { return accountability::clean_name(text); }
 
 void print(const Json& json) {
   fmt::print("{}\n", json.dump(2, ' ', false, Json::error_handler_t::replace));
@@ -140,7 +139,7 @@ void print_limit_of(const audit::GraphMark& mark, const audit::Overview& now,
   const bool reaches_back = mark.kind() == audit::MARK_CLIENT_FROM && mark.from() <= now.start();
   if (!reaches_back || now.start_epoch() == 0) return;
   fmt::print("{} covers only the updates from {} on: what the client wrote earlier is unknown\n",
-             clean(text), now.start());
+             escape_unreadable(text), now.start());
 }
 
 void print_after_marks(const audit::Overview& now) {
@@ -207,7 +206,8 @@ int run_mark(const GraphLiveFlags& flags, bool withdraw) {
     const std::string& text = all[i];
     auto mark = (*live)->find_mark(text);
     if (!mark && mark.error().code == ErrorCode::kNotFound && i >= flags.what.size()) {
-      fmt::print("{}: {}\n", now.start_epoch() > 0 ? "absent or unknown" : "absent", clean(text));
+      fmt::print("{}: {}\n", now.start_epoch() > 0 ? "absent or unknown" : "absent",
+                 escape_unreadable(text));
       continue;
     }
     if (!mark) return process::report(mark.error());
@@ -239,7 +239,7 @@ Json to_json(const LiveGraph& live, const audit::Answer& answer, const audit::Up
   Json out = {{"update", update.update()},
               {"client", client_of(live, answer, update)},
               {"label", to_string(update.label())},
-              {"what", update.title()}};
+              {"what", escape_unreadable(update.title())}};
   if (update.has_because()) out["because"] = update.because();
   if (update.has_had_seen()) out["had_seen"] = update.had_seen();
   return out;
@@ -248,7 +248,7 @@ Json to_json(const LiveGraph& live, const audit::Answer& answer, const audit::Up
 void print(const LiveGraph& live, const audit::Answer& answer, const audit::UpdateInfo& update) {
   const std::string what = update.gate()            ? "(a part of what the next one read)"
                            : update.title().empty() ? "(not kept any more)"
-                                                    : clean(update.title());
+                                                    : escape_unreadable(update.title());
   std::string why;
   if (update.has_because()) why = fmt::format("  rests on {}", update.because());
   if (update.has_had_seen()) why = fmt::format("  had seen taint by {}", update.had_seen());

@@ -14,6 +14,7 @@
 #include "cli/graph/graph_start.h"
 #include "cli/graph/live_graph.h"
 #include "cli/graph/time_of_day.h"
+#include "common/readable.h"
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
@@ -123,7 +124,7 @@ class WroteList {
 void add_update(const audit::UpdateInfo& update, const std::string& client,
                 const wire::Passage& passage, WroteList& list) {
   const char* label = to_string(static_cast<accountability::Label>(update.label()));
-  const std::string what = accountability::clean_name(update.title());
+  const std::string what = escape_unreadable(update.title());
   nlohmann::json one = {{"update", update.update()},
                         {"client", client},
                         {"label", label},

@@ -15,6 +15,7 @@
 #include "service/access/rule_table.h"
 #include "service/audit/account.h"
 #include "service/request/kv.pb.h"
+#include "service/request/shown_key.h"
 
 namespace steward::cli {
 namespace {
@@ -45,6 +46,17 @@ class LiveGraph::Impl {
       return bad_input(presentable(text.substr(std::min(text.size(), text.find(' ') + 1))));
     }
     return response;
+  }
+
+  Result<audit::Response> read(const std::string& key) {
+    kv::Request get;
+    get.set_login(kv::key_only_login());
+    kv::Command& command = *get.add_commands();
+    command.add_args("GET");
+    command.add_args(key);
+    audit::Request request;
+    request.set_service(get.SerializeAsString());
+    return exchange(request, false);
   }
 
   const std::unique_ptr<SiteClient> client_;
@@ -103,15 +115,15 @@ Result<audit::Answer> LiveGraph::order(const audit::Order& order) {
   return std::move(*response->mutable_answer());
 }
 
+// The answer to every read has this count, whatever the key.
+Result<std::uint64_t> LiveGraph::adoptions() {
+  const auto response = impl_->read("");
+  if (!response) return response.error();
+  return response->adoptions();
+}
+
 Result<std::uint64_t> LiveGraph::writer_of(const std::string& key) {
-  kv::Request get;
-  get.set_login(kv::key_only_login());
-  kv::Command& command = *get.add_commands();
-  command.add_args("GET");
-  command.add_args(key);
-  audit::Request request;
-  request.set_service(get.SerializeAsString());
-  const auto response = impl_->exchange(request, false);
+  const auto response = impl_->read(key);
   if (!response) return response.error();
   // GET fails on a collection, but names the writers of all its members in ascending order. Among
   // them may be a gate, which stands for the pruned updates.
@@ -132,7 +144,7 @@ Result<std::uint64_t> LiveGraph::writer_of(const std::string& key) {
   const auto now = overview();
   if (!now) return now.error();
   if (now->start_epoch() > 0) return unknown_writer(key, now->start_epoch());
-  return Error{ErrorCode::kNotFound, "nobody has written the key '" + key + "'"};
+  return Error{ErrorCode::kNotFound, "nobody has written the key " + kv::shown_key(key)};
 }
 
 std::uint32_t LiveGraph::sites() const {
@@ -214,9 +226,9 @@ void add_graph_source_options(process::Verb verb, LiveOptions& live, std::string
 
 Error unknown_writer(const std::string& key, std::uint32_t start_epoch) {
   return {ErrorCode::kNotFound,
-          fmt::format("the writer of the key '{}' is unknown: the graph was started in epoch {}, "
+          fmt::format("the writer of the key {} is unknown: the graph was started in epoch {}, "
                       "and holds no update that wrote it",
-                      key, start_epoch)};
+                      kv::shown_key(key), start_epoch)};
 }
 
 Error needs_second_degree() {

@@ -28,6 +28,8 @@ class LiveGraph {
   Result<audit::Answer> ask(const audit::Question& question);
   Result<audit::Overview> overview();
   Result<audit::Answer> order(const audit::Order& order);
+  // How many regenerated states have been adopted. Clusters count them from version 6 on.
+  Result<std::uint64_t> adoptions();
   // The update that wrote this key last.
   Result<std::uint64_t> writer_of(const std::string& key);
 

@@ -5,14 +5,13 @@
 
 #include <utility>
 
-#include "common/text.h"
+#include "service/request/shown_key.h"
 #include "wire/limits.h"
 
 namespace steward::cli::importing {
 namespace {
 
 constexpr std::size_t kMostExamples = 10;
-constexpr std::size_t kMostQuotedBytes = 100;
 
 bool is_obstacle(Finding kind) { return kind < Finding::kOmittedDatabase; }
 
@@ -77,9 +76,6 @@ std::string Findings::lines(bool of_obstacles) const {
   return text;
 }
 
-std::string in_quotes(BytesView bytes) {
-  return "'" + only_characters(bytes.substr(0, kMostQuotedBytes)) +
-         (bytes.size() > kMostQuotedBytes ? "...'" : "'");
-}
+std::string in_quotes(BytesView bytes) { return kv::shown_key(bytes); }
 
 }  // namespace steward::cli::importing

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "gateway/host.h"
+#include "service/request/shown_key.h"
 
 namespace steward::gateway {
 namespace {
@@ -11,17 +12,10 @@ namespace {
 // Refusals can last, so they must not fill the room without which no pop is sent.
 constexpr std::size_t kMaxRefusedBytes = ElementReturns::kMaxBytes / 2;
 
-std::string key_for_log(const PoppedElements& elements) {
-  std::string text = elements.key().substr(0, 64);
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
-  return "'" + text + "'";
-}
-
 }  // namespace
 
 void ElementReturns::add(PoppedElements elements) {
-  return_log_.info("returning what a blocking pop took from " + key_for_log(elements) +
+  return_log_.info("returning what a blocking pop took from " + kv::shown_key(elements.key()) +
                    ", because its client no longer waits");
   bytes_ += elements.held_bytes();
   held_ += elements.size();
@@ -64,7 +58,7 @@ void ElementReturns::on_answer(Queue::iterator one, const Result<connect::Answer
     seen_ = std::max(seen_, answer->sequence);
     returned_ += count;
   } else {
-    note_loss(count, "the outcome of a return to " + key_for_log(*one) + " is unknown (" +
+    note_loss(count, "the outcome of a return to " + kv::shown_key(one->key()) + " is unknown (" +
                          status.error().message + ")");
   }
   if (one->size() == 0) return erase(one);
@@ -74,10 +68,11 @@ void ElementReturns::on_answer(Queue::iterator one, const Result<connect::Answer
 void ElementReturns::on_refusal(Queue::iterator one, const Error& error) {
   if (refused_bytes_ + one->held_bytes() > kMaxRefusedBytes) {
     note_loss(one->size(), "the gateway cannot hold more refused returns, and the one to " +
-                               key_for_log(*one) + " was refused (" + error.message + ")");
+                               kv::shown_key(one->key()) + " was refused (" + error.message + ")");
     return erase(one);
   }
-  refusal_log_.warning("cannot return elements to " + key_for_log(*one) + " (" + error.message +
+  refusal_log_.warning("cannot return elements to " + kv::shown_key(one->key()) + " (" +
+                       error.message +
                        "); remove that cause and keep this gateway running, which tries again");
   refused_bytes_ += one->held_bytes();
   refused_.splice(refused_.end(), sent_, one);

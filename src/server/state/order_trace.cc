@@ -2,13 +2,22 @@
 
 #include <algorithm>
 
+#include "common/readable.h"
+
 namespace steward::state {
 
 void OrderTrace::add(Sequence sequence, BytesView client, BytesView words, Rules rules) {
   std::string line =
       "order of " + to_hex(client) + " at sequence " + std::to_string(sequence) + ": ";
-  for (const char c : words.substr(0, kMostBytes)) line += c < ' ' || c > '~' ? '?' : c;
-  if (!rules.has(Feature::kAdminLog) || count_ >= logged_before_) lines_.push_back(line);
+  for (const char c : words.substr(0, kMostBytes)) {
+    if (rules.has(Feature::kFaithfulTitles)) {
+      line += c == '\n' ? "\\x0a" : std::string(1, c);  // It separates the stored lines.
+    } else {
+      line += c < ' ' || c > '~' ? '?' : c;
+    }
+  }
+  if (!rules.has(Feature::kAdminLog) || count_ >= logged_before_)
+    lines_.push_back(escape_unreadable(line));
   if (!rules.has(Feature::kAdminLog)) return;
   if (kept_.size() == kMostKept) kept_.pop_front();
   kept_.push_back(std::move(line));
@@ -44,7 +53,7 @@ bool OrderTrace::load(const std::map<PageKey, Bytes>& pages) {
                      " orders that this server missed are only in the logs of others");
   }
   for (std::uint64_t i = std::max(known, first); i < count_; ++i)
-    lines_.push_back(kept_[i - first]);
+    lines_.push_back(escape_unreadable(kept_[i - first]));
   return true;
 }
 

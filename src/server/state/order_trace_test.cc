@@ -16,6 +16,16 @@ TEST(OrderTrace, IsTextWithNamesAndNoStateUnderOlderRules) {
   EXPECT_TRUE(trace.collect().empty());
 }
 
+TEST(OrderTrace, KeepsKeysOfEveryScriptAndEscapesTheRest) {
+  OrderTrace ahead;
+  ahead.add(7, "o", "acl set user ann ~ключ:* ~\n\x9b", Rules::newest());
+  const std::vector<std::string> lines = ahead.take_lines();
+  EXPECT_EQ(lines.at(0), R"(order of 6f at sequence 7: acl set user ann ~ключ:* ~\x0a\x9b)");
+  OrderTrace behind;
+  ASSERT_TRUE(behind.load({{0, ahead.collect().at(0).value()}}));
+  EXPECT_EQ(behind.take_lines(), lines);
+}
+
 TEST(OrderTrace, WhoTakesTheStateTellsWhatHeMissed) {
   OrderTrace ahead;
   OrderTrace behind;

@@ -298,14 +298,21 @@ bool RuleTable::load_page(std::optional<BytesView> page) {
 
 std::string in_words(const RulesOrder& order, Rules cluster_version) {
   constexpr std::size_t kLongest = 200;
+  const bool is_faithful = cluster_version.has(Feature::kFaithfulTitles);
   std::string text = replaces_users(order, cluster_version) ? "acl load:" : "acl";
   for (const RuleEdit& edit : order.edits()) {
     text += edit.removes() ? " delete" : " set";
     text += (edit.of_client() ? " client " : " user ") + edit.name();
-    for (const Bytes& word : edit.words()) text += " " + shown_word(word);
+    for (const Bytes& word : edit.words()) {
+      const std::string shown = shown_word(word);
+      const bool is_cut = is_faithful && shown.size() < word.size() && !shown.ends_with("...");
+      text += " " + shown + (is_cut ? "..." : "");
+    }
   }
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  if (!is_faithful) {
+    std::ranges::replace_if(
+        text, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  }
   return text.size() > kLongest ? text.substr(0, kLongest) + "..." : text;
 }
 

@@ -5,6 +5,7 @@
 #include "accountability/explanation.h"
 #include "service/audit/regeneration.h"
 #include "service/store/footprint.h"
+#include "wire/limits.h"
 
 namespace steward::audit {
 namespace {
@@ -14,6 +15,8 @@ constexpr int kMostListed = 2000;
 constexpr int kMostAmended = 200'000;
 constexpr int kMostExported = 20'000;
 constexpr std::size_t kMostExportedDependencies = 200'000;
+// Only titles of Feature::kFaithfulTitles can reach this limit within kMostExported updates.
+constexpr std::size_t kMostExportedTitleBytes = 2'300'000;
 
 // Words for updates that are asked about in their order.
 class Titles {
@@ -104,12 +107,15 @@ void list_affected(Node from, const Account& account, Listing& listing, Answer& 
 
 void export_all(Node from, const Account& account, Listing& listing, Answer& out) {
   std::size_t dependencies = 0;
+  std::size_t title_bytes = 0;
   for (Node node = std::max(from, account.graph().horizon()); node < account.graph().end();
        ++node) {
-    if (out.updates_size() == kMostExported || dependencies > kMostExportedDependencies) {
+    if (out.updates_size() == kMostExported || dependencies > kMostExportedDependencies ||
+        title_bytes > kMostExportedTitleBytes) {
       return out.set_next(node);
     }
     UpdateInfo& info = listing.add(node);
+    title_bytes += info.title().size();
     for (const accountability::Cell& cell : account.graph().at(node).cells()) {
       ExportedCell& exported = *info.add_cells();
       for (const Node dependency : cell) exported.add_all_of(dependency);
@@ -127,10 +133,14 @@ void export_all(Node from, const Account& account, Listing& listing, Answer& out
 }
 
 // From a corrupt update to this one.
-void explain(Node node, const Account& account, Listing& listing) {
+void explain(Node node, const Account& account, Listing& listing, Response& response) {
   std::vector<Node> path = accountability::taint_path(account.labels(), node);
   if (path.empty()) path.push_back(node);
   for (auto it = path.rbegin(); it != path.rend(); ++it) listing.add(*it);
+  if (response.ByteSizeLong() <= limits::kMaxResultBytes) return;
+  response.set_error("ERR the path has " + std::to_string(path.size()) +
+                     " updates, too many for one answer; to see how it begins, explain update " +
+                     std::to_string(*(path.rbegin() + kMostListed)));
 }
 
 void tell_start(const Account& account, Overview& out) {
@@ -181,7 +191,7 @@ void answer(const Question& question, const Account& account, const PagedLog& pa
                            " is forgotten; the first that is held is " +
                            std::to_string(account.graph().horizon()));
       } else {
-        explain(question.explain(), account, listing);
+        explain(question.explain(), account, listing, response);
       }
       return;
     case Question::kExportFrom:

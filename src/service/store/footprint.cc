@@ -10,15 +10,13 @@
 
 #include "service/commands/call.h"
 #include "service/request/request_limits.h"
+#include "service/request/shown_key.h"
 #include "service/request/watch.h"
-#include "service/request/words.h"
 #include "service/store/parsed_request.h"
 #include "wire/sessions.h"
 
 namespace steward::kv {
 namespace {
-
-constexpr std::size_t kMaxShownKey = 64;
 
 // Its condition did not hold, so it has only read.
 bool was_declined(Declines declines, const Value& reply) {
@@ -174,6 +172,45 @@ bool is_kept(const CheckedRequest& checked, const RequestTrace& trace, std::size
                                  was_declined(form.of_first_key.declines, reply));
 }
 
+Bytes upper_case(BytesView name) {
+  Bytes text(name);
+  std::ranges::transform(text, text.begin(), [](char c) {
+    return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
+  });
+  return text;
+}
+
+// This is the title before Feature::kFaithfulTitles.
+Bytes ascii_title(const Command& command) {
+  Bytes text = upper_case(BytesView(command.args_size() > 0 ? command.args(0) : "").substr(0, 32));
+  if (command.args_size() > 1) text += " " + command.args(1).substr(0, kMaxShownKeyBytes);
+  std::replace_if(
+      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  return text;
+}
+
+Bytes title_word(BytesView word) {
+  const bool is_plain = !word.empty() && word.size() <= kMaxShownKeyBytes &&
+                        word.find_first_of(" '\\") == BytesView::npos;
+  return is_plain ? Bytes(word) : quoted_key(word);
+}
+
+// It has the name, the first argument, the first key if that comes later, and the number of further
+// keys. Whoever shows it escapes what is unreadable, so no table of Unicode affects a result.
+Bytes faithful_title(const CheckedCommand& checked) {
+  const Command& command = checked.command();
+  Bytes text = title_word(command.args().empty() ? "" : upper_case(command.args(0)));
+  if (command.args_size() < 2) return text;
+  text += " " + title_word(command.args(1));
+  if (!checked.is_valid()) return text;
+  std::size_t keys = 0;
+  checked.for_each_key([&](const Bytes& key, const Use& /*use*/) {
+    if (keys++ == 0 && &key != &command.args(1)) text += " " + title_word(key);
+  });
+  if (keys < 2) return text;
+  return text + " (+" + std::to_string(keys - 1) + (keys == 2 ? " key)" : " keys)");
+}
+
 }  // namespace
 
 audit::Touched hashed_footprint(const Keyspace& map, const CheckedRequest& checked) {
@@ -318,13 +355,9 @@ Bytes title_of(BytesView payload, Rules rules) {
   if (request.commands().empty()) return "nothing";
   // What it writes says more than what it reads on the way.
   const auto found = std::ranges::find_if(checked.commands, &CheckedCommand::writes);
-  const Command& first = found == checked.commands.end() ? request.commands(0) : found->command();
-  Bytes text = lower_case(BytesView(first.args_size() > 0 ? first.args(0) : "").substr(0, 32));
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
-  if (first.args_size() > 1) text += " " + first.args(1).substr(0, kMaxShownKey);
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  const CheckedCommand& first = found == checked.commands.end() ? checked.commands.at(0) : *found;
+  const Bytes text =
+      rules.has(Feature::kFaithfulTitles) ? faithful_title(first) : ascii_title(first.command());
   const int more = request.commands_size() - 1;
   return more == 0 ? text : text + " and " + std::to_string(more) + " more";
 }
