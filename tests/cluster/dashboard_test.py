@@ -1,11 +1,13 @@
 """`steward dashboard` beside real clusters, seen through headless Chromium."""
 
 import copy
+import hashlib
 import http.client
 import itertools
 import json
 import os
 import re
+import signal
 import subprocess
 import unittest
 
@@ -15,6 +17,7 @@ from changing_cluster import ChangingCluster, new_address
 from cluster_case import PATIENCE_S, LoadedCase, wait_for
 from demolib.browser import DESKTOP, PHONE, Browser
 from demolib.dashboard import Dashboard
+from demolib.resp import ReplyError
 
 MARKUP = "<img/src=x/onerror=alert(1)>"
 
@@ -48,6 +51,13 @@ class DashboardCase(LoadedCase):
         self.script("const text = arguments[0]; window.fetch = async () => new Response(text)",
                     json.dumps(state))
         self.see("#cluster", re.escape(state["cluster"]))
+
+    def is_in_view(self, selector):
+        """Whether the first such element lies in the window, and nothing covers its corners."""
+        return self.script(
+            "const one = document.querySelector(arguments[0]), box = one.getBoundingClientRect();"
+            "return [[box.left + 9, box.top + 5], [box.right - 9, box.bottom - 5]]"
+            ".every(([x, y]) => one.contains(document.elementFromPoint(x, y)))", selector)
 
     def assert_fits(self, size):
         self.browser.resize(size)
@@ -152,6 +162,66 @@ class ThreeSites(DashboardCase):
                 self.assertEqual(self.browser.count("#diagram .site"), count)
                 self.assertEqual(self.browser.count("#diagram .link"), len(links))
         self.assertEqual(self.browser.errors(), [])
+
+    def test_sites_with_similar_names_have_different_labels(self):
+        state = self.dashboard.state()
+        for pattern in ("europe-west-frankfurt-{}", "europe-west-frankfurt-{}-production-site"):
+            for number, site in enumerate(state["sites"], 1):
+                site["name"] = pattern.format(number)
+            self.show({**state, "cluster": pattern})
+            for size in (DESKTOP, PHONE):
+                self.assert_fits(size)
+                self.assertEqual(len(set(self.browser.text("#diagram .name").splitlines())), 3)
+
+    def test_a_phone_shows_a_dead_site_first_and_no_load_for_its_links(self):
+        self.assert_fits(PHONE)
+        self.script("for (const one of document.querySelectorAll('details')) one.open = true")
+        self.cluster.pause_server(2, 0)
+        try:
+            self.see("#servers tbody tr:first-child", r"^does not answer\s+chennai-")
+            self.script("document.getElementById('all-servers').scrollIntoView()")
+            self.assertTrue(self.is_in_view("#servers .badge.bad"))
+            self.see("#links tbody tr:last-child", r"^unknown\s+boston\s+chennai.*\s–\s+–$")
+        finally:
+            self.cluster.resume_server(2, 0)
+        self.see("#verdict", "is healthy")
+
+    def test_the_warning_about_a_frozen_dashboard_stays_in_view(self):
+        self.assert_fits(PHONE)
+        self.script("scrollTo(0, document.body.scrollHeight)")
+        os.kill(self.cluster.dashboard_pid(), signal.SIGSTOP)
+        try:
+            self.see("#stale", "does not answer, so this page is out of date")
+            self.assertGreater(self.script("return scrollY"), PHONE[1])
+            self.assertTrue(self.is_in_view("#stale"))
+            self.assertEqual(self.browser.driver.title, "Out of date – Steward")
+        finally:
+            os.kill(self.cluster.dashboard_pid(), signal.SIGCONT)
+        self.see("#stale", "^$")
+
+    def test_a_paused_page_looks_old_and_gives_the_present_verdict(self):
+        self.see("#verdict", "is healthy")
+        self.script("document.getElementById('pause').click()")
+        self.script("window.realFetch = fetch; window.fetch = () => Promise.reject()")
+        self.see("#stale", "out of date")
+        self.script("window.fetch = window.realFetch")
+        self.cluster.kill_server(1, 2)
+        try:
+            self.see("#paused", "This page is paused.*Now the cluster works, with problems")
+            self.see("#verdict", "is healthy")
+            self.assertEqual(self.script("return getComputedStyle(document.getElementById('main'))"
+                                         ".filter"), "grayscale(1)")
+            self.assertRegex(self.browser.driver.title, "^Paused – .* works, with problems")
+        finally:
+            self.cluster.start_server(1, 2)
+        self.script("document.getElementById('pause').click()")
+        self.assertEqual(self.browser.text("#paused") + self.browser.text("#stale"), "")
+        self.see("#events", r"Server boston-\S+ \(1\.2 at \S+ is up")
+        self.see("#verdict", "is healthy")
+
+    def test_a_state_that_stands_still_is_out_of_date(self):
+        self.show({**self.dashboard.state(), "cluster": "still"})
+        self.see("#stale", "has had no news of the cluster since .* out of date")
 
     def test_what_servers_say_is_text(self):
         state = copy.deepcopy(self.dashboard.state())
@@ -286,6 +356,100 @@ class Accountability(DashboardCase):
         self.see("#marks", r"according to (boston|chennai)\.\s+Nothing is marked")
         self.assertEqual(self.browser.text("#tainted"), "")
         self.assertEqual(self.browser.errors(), [])
+
+
+class OneSiteWithAGraph(DashboardCase):
+    local = "pbft"
+    sites = 1
+    top = ("accountability = true",)
+
+    def test_a_full_store_has_the_warning_of_status(self):
+        self.cluster.maxmemory("2KiB")
+        self.addCleanup(self.cluster.maxmemory, "0")
+        with self.redis() as redis:
+            replies = redis.pipeline([("SET", f"filler:{i}", "x" * 500) for i in range(5)])
+        self.assertIsInstance(replies[-1], ReplyError)
+        self.see("#verdict", "works, with problems")
+        self.see("#problems", "Maxmemory is full: .* raise it with steward maxmemory")
+        self.wait_equal()
+        report = self.cluster.health()[1]
+        self.assertEqual([one["code"] for one in report["problem_codes"]], ["store_full"])
+        wait_for("the page has the problems of status",
+                 lambda: self.dashboard.state()["problems"] == report["problems"])
+
+    def test_keys_are_readable_and_distinct_and_an_adoption_is_an_event(self):
+        self.see("#marks", "Nothing is marked")
+        long = "k" * 64
+        shown = {"ключ": "ключ", "мост": "мост", "键": "键", "مفتاح": "مفتاح", "a  b": "'a  b'",
+                 "a\u202e\x1b": r"a\xe2\x80\xae\x1b", b"\xff": r"\xff"}
+        for key in (long + "1", long + "2"):
+            digest = hashlib.sha256(key.encode()).hexdigest()[:16]
+            shown[key] = f"'{long}'... (65 bytes, SHA-256 {digest})"
+        with self.redis() as redis:
+            redis.command("CLIENT", "SETNAME", "buyer")
+            redis.command("SET", "price", "1")
+            redis.command("GET", "price")
+            for key in shown:
+                redis.command("SET", key, "3")
+            redis.command("MSET", "m1", "1", "m2", "2")
+        titles = ["SET price", *(f"SET {one}" for one in shown.values()), "MSET m1 (+1 key)"]
+        self.cluster.graph("mark", "price")
+        self.see("#tainted", "MSET")
+        self.assertEqual(self.browser.text("#tainted code").splitlines(), titles)
+        affected = json.loads(self.cluster.graph("affected", "--json"))["affected"]
+        self.assertEqual([one["what"] for one in affected], titles)
+        wrote = json.loads(self.cluster.graph("wrote", "gateway-amsterdam/buyer", "--json"))
+        self.assertEqual([one["what"] for one in wrote], titles)
+        listed = self.cluster.graph("affected")
+        self.assertEqual([one for one in titles if one not in listed], [])
+        self.assertIn("SET ключ  rests on", self.cluster.graph("explain", "ключ"))
+        self.assert_fits(PHONE)
+
+        self.assertNotIn("adopted", self.browser.text("#events"))
+        self.cluster.graph("adopt", json.loads(self.cluster.graph("regenerate", "--json"))["digest"])
+        self.see("#events", "A regenerated state has been adopted")
+        self.assertEqual(self.browser.errors(), [])
+
+
+class WrongClusterFile(DashboardCase):
+    """This is step 6 of "Getting started", under load."""
+
+    local = "pbft"
+    sites = 1
+    ordering = ("checkpoint_interval = 16",)
+
+    @classmethod
+    def start(cls):
+        wrong = cls.directory / "wrong.toml"
+        wrong.write_text("accountability = true\n" + cls.cluster.file.read_text())
+        cls.cluster.start({(0, 3): ["sh", "-c", 'shift 2; exec "$0" server "$@"'
+                                    f" --cluster '{wrong}'", cls.cluster.steward]})
+
+    def test_the_server_stays_marked_and_then_stops_with_the_cause(self):
+        self.see("#events", re.escape(self.cluster.label(0, 3)) + " has another cluster file")
+        self.see("#sites", "degraded")
+        server = self.cluster.expect_end_of_server(0, 3)
+
+        def has_ended():
+            redis.command("INCR", "counter")
+            site = self.dashboard.state()["sites"][0]
+            self.assertEqual(site["servers"][3]["condition"]["level"], "bad")
+            self.assertNotEqual(site["condition"]["level"], "good")
+            return server.poll() is not None
+
+        with self.redis() as redis:
+            for _ in range(48):
+                has_ended()
+            wait_for("the server has fetched the others' state", has_ended)
+        self.assertEqual(server.returncode, 3)
+        log = self.cluster.log(0, 3)
+        self.assertIn("accountability is false there and true here", log)
+        self.assertIn("stopping: this server cannot load the state that its peers agree on", log)
+        self.assertNotIn("disk failed", log)
+
+        self.cluster.wipe_server(0, 3)
+        self.cluster.start_server(0, 3)
+        self.see("#verdict", "is healthy")
 
 
 class AccountabilityWithACut(DashboardCase):

@@ -236,6 +236,9 @@ class Cluster:
         self._spawn("dashboard", "dashboard", *self._operator(), "--port", str(port))
         return port
 
+    def dashboard_pid(self) -> int:
+        return self._processes["dashboard"].pid
+
     def data(self, site, server):
         return self.directory / "data" / f"{site}.{server}"
 
@@ -329,6 +332,12 @@ class Cluster:
         self._expected_dead.add(name)
         self._signal(self._processes[name], signal.SIGTERM)
         return self._processes[name].wait(timeout=60)
+
+    def expect_end_of_server(self, site, server):
+        """Returns its process, which may now end by itself."""
+        name = f"server-{site}.{server}"
+        self._expected_dead.add(name)
+        return self._processes[name]
 
     def pause_server(self, site, server):
         """It is there and does nothing until it is resumed."""

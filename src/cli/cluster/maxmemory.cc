@@ -67,7 +67,9 @@ int run(const MaxmemoryFlags& flags) {
     return process::report(
         bad_input("the cluster's rules know no maxmemory: see `steward rules --raise`"));
   }
-  fmt::print("{}", describe_stored({response->memory().used(), response->memory().limit()}));
+  const MemoryFigures memory{response->memory().used(), response->memory().limit()};
+  fmt::print("{}", describe_stored(memory));
+  for (const Problem& problem : find_full_store(memory)) fmt::print("! {}\n", problem.text);
   return process::kExitOk;
 }
 

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <functional>
+#include <string_view>
 #include <utility>
 
-#include "cli/status/clock_status.h"
 #include "cli/status/health.h"
 #include "cli/status/reach.h"
 #include "cli/status/slowness.h"
+#include "cli/status/verdict.h"
+#include "cli/status/wide_links.h"
 #include "net/link_word.h"
 #include "server/runtime/counters.h"
 #include "wire/offence.h"
@@ -83,16 +85,32 @@ struct Findings {
   const Health& health;
 };
 
+// Whether a problem with this code, or with any if it is empty, is about the server or the site.
+template <class Id>
+bool is_named(const Findings& found, std::set<Id> ProblemSubject::*subjects, Id id,
+              std::string_view code = {}) {
+  return std::ranges::any_of(found.health.problems, [&](const Problem& problem) {
+    return (code.empty() || problem.code == code) && (problem.subject.*subjects).contains(id);
+  });
+}
+
 Condition condition_of_server(const Findings& found, ServerId id) {
+  const auto has_problem = [&](std::string_view code = {}) {
+    return is_named(found, &ProblemSubject::servers, id, code);
+  };
   const auto status = found.statuses.find(id);
   if (found.health.faulty.contains(id)) return {Level::kBad, "is faulty"};
   if (status == found.statuses.end()) return {Level::kBad, "does not answer"};
+  // Digests can be compared only at equal sequence numbers, so under load this is the steady sign.
+  if (has_problem("cluster_file_differs")) return {Level::kBad, "has another cluster file"};
   if (found.health.diverged.contains(id)) return {Level::kBad, "holds a different state"};
   if (status->second.epoch() != found.epoch.number) return {Level::kWarning, "is in another epoch"};
   if (status->second.transfer().sequence() != 0) return {Level::kWarning, "fetches the state"};
   if (!status->second.silent().empty() || found.health.missing_votes.contains(id)) {
     return {Level::kWarning, "does not vote"};
   }
+  if (has_problem("clock_wrong")) return {Level::kWarning, "has a wrong clock"};
+  if (has_problem()) return {Level::kWarning, "has a problem"};
   return {Level::kGood, "is up"};
 }
 
@@ -132,8 +150,12 @@ Condition condition_of_site(const Findings& found, SiteId site, const SiteView& 
     return {Level::kWarning, "does not vote"};
   }
   if (found.health.catching_up.contains(site)) return {Level::kWarning, "catches up"};
+  if (is_named(found, &ProblemSubject::sites, site, "clients_unanswered")) {
+    return {Level::kBad, "keeps clients waiting"};
+  }
   const auto is_up = [](const ServerView& one) { return one.condition.level == Level::kGood; };
   if (!std::ranges::all_of(view.servers, is_up)) return {Level::kWarning, "is degraded"};
+  if (is_named(found, &ProblemSubject::sites, site)) return {Level::kWarning, "has a problem"};
   return {Level::kGood, "is healthy"};
 }
 
@@ -248,7 +270,7 @@ void summarize(const Findings& found, ClusterView& view) {
 }  // namespace
 
 ClusterView view_cluster(const epochs::Epoch& epoch, Statuses statuses,
-                         const RoundTrips& round_trips) {
+                         const RoundTrips& round_trips, const Background& background) {
   const Statuses witnesses = find_witnesses(epoch.config, within_epoch(epoch, statuses));
   const Reach reach(epoch.config, statuses);
   ClusterView view;
@@ -259,9 +281,8 @@ ClusterView view_cluster(const epochs::Epoch& epoch, Statuses statuses,
     view.updates = reached(epoch.config, witnesses, &wire::StatusReply::updates_executed);
   }
   attribute_claims(statuses, view.leader);
-  Health health = judge(epoch, statuses);
-  const Clocks clocks = judge_clocks(epoch, statuses, round_trips);
-  health.problems.insert(health.problems.end(), clocks.problems.begin(), clocks.problems.end());
+  const Verdict verdict = judge_cluster(epoch, statuses, round_trips, background);
+  const Health& health = verdict.health;
   const Statuses sound = without_convicted(without_missing_voters(epoch.config, statuses), health);
   const Reach sound_reach(epoch.config, sound);
   const Findings found{epoch, epoch.config, statuses, witnesses, reach, sound_reach, health};
@@ -277,6 +298,11 @@ ClusterView view_cluster(const epochs::Epoch& epoch, Statuses statuses,
   view.change = confirmed_change(epoch, statuses);
   view.accusations = find_accusations(found);
   view.slowness = describe_slowness(epoch, statuses);
+  view.judged = health.problems;
+  view.notes = verdict.notes;
+  if (const auto advice = advise_on_rate(epoch.config, statuses)) {
+    view.notes.push_back(fmt::format("{} Run `{}`", advice->text, advice->command));
+  }
   summarize(found, view);
   return view;
 }

@@ -13,6 +13,7 @@
 #include "cli/client/round_trip.h"
 #include "cli/client/witnesses.h"
 #include "cli/status/epoch_status.h"
+#include "cli/status/verdict.h"
 #include "common/time.h"
 #include "protocol/epochs/epoch.h"
 
@@ -70,6 +71,7 @@ struct ClusterView {
   Condition condition;
   std::string outlook;  // one sentence: what can still be lost, or what still works
   std::vector<std::string> problems;
+  Problems judged;  // These go into the background of the next view.
   std::optional<ChangeStatus> change;
   std::optional<Leader> leader;
   std::optional<std::uint64_t> updates;  // executed so far
@@ -79,10 +81,11 @@ struct ClusterView {
   std::vector<LinkView> links;
   std::vector<Accusation> accusations;
   std::vector<std::string> slowness;  // the lines of cli/status/slowness.h
+  std::vector<std::string> notes;     // those of the verdict, and advice on the links
 };
 
 // `statuses` are presentable (presentable.h). Only clocks with a round trip are compared.
 ClusterView view_cluster(const epochs::Epoch& epoch, Statuses statuses,
-                         const RoundTrips& round_trips = {});
+                         const RoundTrips& round_trips = {}, const Background& background = {});
 
 }  // namespace steward::cli::dashboard

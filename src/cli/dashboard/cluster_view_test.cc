@@ -38,6 +38,86 @@ TEST(ClusterView, AReplacementForSlownessIsShownAndIsNoProblem) {
   EXPECT_TRUE(view.problems.empty());
 }
 
+TEST(ClusterView, AFullStoreIsAProblemIfACorrectServerSaysSo) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  for (auto& [id, status] : statuses) status.set_max_stored_bytes(2048);
+  statuses[{0, 0}].set_stored_bytes(2000);
+  EXPECT_EQ(view_cluster(epoch_of(config), statuses).condition.text, "is healthy");
+  statuses[{0, 1}].set_stored_bytes(2000);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
+  EXPECT_EQ(view.condition.text, "works, with problems");
+  ASSERT_EQ(view.problems.size(), 1U);
+  EXPECT_TRUE(view.problems[0].starts_with("maxmemory is full: writes that add more than 48 "));
+}
+
+TEST(ClusterView, HasTheWarningsOfStatusAboutTheConfigurationAndTheGraph) {
+  epochs::Epoch epoch = epoch_of(pbft_sites(1));
+  auto keys = std::make_shared<crypto::KeyDirectory>(*epoch.keys);
+  keys->rules = 0;
+  epoch.keys = keys;
+  epoch.config.epoch_recovery = true;
+  Statuses statuses = healthy_statuses(epoch.config);
+  for (auto& [id, status] : statuses) status.mutable_graph()->set_clients_out_of_names(1);
+  const ClusterView view = view_cluster(epoch, statuses);
+  EXPECT_TRUE(view.problems.at(0).starts_with("epoch recovery has no effect"));
+  EXPECT_TRUE(view.notes.at(0).starts_with("names are used up for 1 of the clients"));
+}
+
+TEST(ClusterView, AServerWithAnotherClusterFileIsMarkedAtAnySequence) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  for (auto& [id, status] : statuses) {
+    status.set_sequence(id.server == 3 ? 128 : 500);
+    for (wire::PeerStatus& peer : *status.mutable_peers()) {
+      if ((id.server == 3) != (peer.server() == 3)) peer.add_differs("accountability");
+    }
+  }
+  const SiteView site = view_cluster(epoch_of(config), statuses).sites[0];
+  EXPECT_EQ(site.servers[3].condition, (Condition{Level::kBad, "has another cluster file"}));
+  EXPECT_EQ(site.servers[2].condition.text, "is up");
+  EXPECT_EQ(site.condition.text, "is degraded");
+}
+
+TEST(ClusterView, ADivergedServerStaysMarkedUntilItIsSeenToAgree) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  Background background;
+  const auto next_condition = [&] {
+    const ClusterView view = view_cluster(epoch_of(config), statuses, {}, background);
+    background.earlier = view.judged;
+    EXPECT_LE(view.problems.size(), 1U);
+    return view.sites[0].servers[3].condition.text;
+  };
+  statuses[{0, 3}].set_state_digest("other");
+  EXPECT_EQ(next_condition(), "holds a different state");
+  EXPECT_EQ(next_condition(), "holds a different state");
+  statuses[{0, 3}].set_sequence(1);
+  EXPECT_EQ(next_condition(), "holds a different state");
+  statuses[{0, 3}] = healthy_statuses(config).at({0, 3});
+  EXPECT_EQ(next_condition(), "is up");
+}
+
+TEST(ClusterView, NothingThatAProblemNamesLooksWell) {
+  const ClusterConfig config = pbft_sites(3);
+  Statuses statuses = healthy_statuses(config);
+  RoundTrips trips;
+  for (auto& [id, status] : statuses) {
+    status.set_rules(kNewestRules);
+    status.mutable_clock()->set_own_ms(id == ServerId{0, 1} ? 2'000'000 : 1'000'000);
+    trips[id] = {};
+    if (id.site == 1) status.set_refresh_phase("paused");
+    if (id.site == 2) wire::add_counter(status, wire::counters::kUnansweredMs, 14'000);
+  }
+  statuses[{0, 2}].set_own_share_epoch(1);
+  const ClusterView view = view_cluster(epoch_of(config), statuses, trips);
+  EXPECT_EQ(view.sites[0].servers[0].condition.text, "is up");
+  EXPECT_EQ(view.sites[0].servers[1].condition.text, "has a wrong clock");
+  EXPECT_EQ(view.sites[0].servers[2].condition.text, "has a problem");
+  EXPECT_EQ(view.sites[1].condition.text, "has a problem");
+  EXPECT_EQ(view.sites[2].condition, (Condition{Level::kBad, "keeps clients waiting"}));
+}
+
 TEST(ClusterView, ShowsNothingAsKnownWhenNoServerAnswers) {
   const ClusterView view = view_cluster(epoch_of(pbft_sites(3)), {});
   EXPECT_EQ(view.condition.text, "does not answer");

@@ -57,6 +57,7 @@ class Recorder {
       epoch_ = next;
     }
     epoch_ = chain.back();
+    background_ = {.chain = &chain_.emplace(own.chain)};
     rates_.begin_epoch();
     taint_.reset();
     if (!own.config().accountability.enabled) return;
@@ -68,7 +69,8 @@ class Recorder {
   // Returns the new state as JSON.
   std::string record(const Poll& poll, Clock::time_point asked_at) {
     const std::int64_t unix_ms = unix_ms_now();
-    const ClusterView view = view_cluster(*epoch_, poll.statuses, poll.round_trips);
+    const ClusterView view = view_cluster(*epoch_, poll.statuses, poll.round_trips, background_);
+    background_.earlier = view.judged;
     rates_.add(std::chrono::duration_cast<Duration>(asked_at.time_since_epoch()), view,
                poll.statuses);
     log_.add(unix_ms, *epoch_, view);
@@ -78,6 +80,7 @@ class Recorder {
       log_.note(unix_ms, "The Accountability Graph",
                 {marks == 0 ? Level::kGood : Level::kWarning,
                  fmt::format("has {} mark{}", marks, marks == 1 ? "" : "s")});
+      if (report->error.empty()) log_.note_adoptions(unix_ms, report->taint->adoptions);
     }
     return state_json({unix_ms, *epoch_, poll, view, rates_, log_, report});
   }
@@ -94,7 +97,9 @@ class Recorder {
     return report;
   }
 
-  epochs::EpochPtr epoch_;
+  std::optional<epochs::Chain> chain_;
+  epochs::EpochPtr epoch_;  // the current one of `chain_`
+  Background background_;
   Rates rates_;
   EventLog log_;
   std::optional<TaintWatcher> taint_;

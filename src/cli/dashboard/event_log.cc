@@ -67,9 +67,13 @@ void EventLog::begin_epoch(std::int64_t unix_ms, std::uint32_t number,
     changes.back() = fmt::format("{} more, which `steward cluster history` lists", more);
   }
   const std::string subject = fmt::format("Epoch {}", number);
-  events_.push_front(
-      {unix_ms, subject, {Level::kGood, "is in force"}, std::move(changes), subject});
-  if (events_.size() > kMaxEvents) events_.pop_back();
+  record({unix_ms, subject, {Level::kGood, "is in force"}, std::move(changes), subject});
+}
+
+void EventLog::note_adoptions(std::int64_t unix_ms, std::uint64_t adoptions) {
+  if (adoptions <= std::exchange(adoptions_, adoptions).value_or(adoptions)) return;
+  const std::string subject = "A regenerated state";
+  record({unix_ms, subject, {Level::kGood, "has been adopted"}, {}, subject});
 }
 
 void EventLog::note(std::int64_t unix_ms, const std::string& subject, const Condition& condition) {
@@ -80,8 +84,12 @@ void EventLog::note_state(Event event, const std::string& state) {
   const auto [known, is_first] = states_.try_emplace(event.key, state);
   if (is_first ? event.condition.level == Level::kGood : known->second == state) return;
   known->second = state;
+  record(std::move(event));
+}
+
+void EventLog::record(Event event) {
+  const std::string key = event.key;
   events_.push_front(std::move(event));
-  const std::string& key = known->first;
   std::size_t of_subject = 0;
   const auto excess = std::ranges::find_if(events_, [&](const Event& one) {
     return one.key == key && ++of_subject > kMaxEventsOfSubject;

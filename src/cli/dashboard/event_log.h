@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,9 @@ class EventLog {
   // The number of subjects must be bounded.
   void note(std::int64_t unix_ms, const std::string& subject, const Condition& condition);
 
+  // Records an event if the graph has counted more adoptions than at the last call.
+  void note_adoptions(std::int64_t unix_ms, std::uint64_t adoptions);
+
   const std::deque<Event>& events() const { return events_; }  // the newest first
 
  private:
@@ -43,8 +47,10 @@ class EventLog {
   void add_change(std::int64_t unix_ms, const ChangeStatus& change);
   // It is like `note`, but compares `state`, which must not hold the number of a server.
   void note_state(Event event, const std::string& state);
+  void record(Event event);
 
   std::map<std::string, std::string> states_;  // by key
+  std::optional<std::uint64_t> adoptions_;
   std::deque<Event> events_;
 };
 

@@ -13,6 +13,14 @@ std::vector<std::string> sentences(const EventLog& log) {
   return out;
 }
 
+TEST(EventLog, RecordsEachAdoptionSinceTheStart) {
+  EventLog log;
+  for (const std::uint64_t adoptions : {2U, 2U}) log.note_adoptions(1, adoptions);
+  EXPECT_TRUE(log.events().empty());
+  for (const std::uint64_t adoptions : {3U, 3U, 0U, 1U}) log.note_adoptions(2, adoptions);
+  EXPECT_EQ(sentences(log), std::vector<std::string>(2, "A regenerated state has been adopted"));
+}
+
 TEST(EventLog, RecordsEachChangeOnce) {
   const ClusterConfig config = pbft_sites(1);
   Statuses statuses = healthy_statuses(config);

@@ -90,13 +90,16 @@ Json site_json(const State& state, SiteId id) {
 
 Json link_json(const State& state, const LinkView& link) {
   const char* const trouble = link.state == LinkState::kDown ? "down" : "unknown";
+  const auto load = [&](SiteId from, SiteId to) {
+    return link.state == LinkState::kUnknown ? Json() : Json(state.rates.bits_per_s(from, to));
+  };
   return {{"one", link.one},
           {"other", link.other},
           {"state", link.state == LinkState::kUp ? "up" : trouble},
           {"delay_ms", link.delay ? Json(in_ms(*link.delay)) : Json()},
           {"emulated_ms", in_ms(link.emulated)},
-          {"forward_bits_per_s", state.rates.bits_per_s(link.one, link.other)},
-          {"backward_bits_per_s", state.rates.bits_per_s(link.other, link.one)}};
+          {"forward_bits_per_s", load(link.one, link.other)},
+          {"backward_bits_per_s", load(link.other, link.one)}};
 }
 
 Json accusation_json(const State& state, const Accusation& accusation) {
@@ -147,6 +150,7 @@ std::string state_json(const State& state) {
               {"epoch", state.epoch.number},
               {"pending_change", describe_pending_change(view.change.value_or(ChangeStatus()))},
               {"problems", view.problems},
+              {"notes", view.notes},
               {"slowness", view.slowness},
               {"remedy_for_slowness", wire::kRemedyForSlowness},
               {"leader", leader_json(view.leader)},

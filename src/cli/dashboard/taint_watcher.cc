@@ -6,6 +6,7 @@
 
 #include "accountability/classification.h"
 #include "cli/client/presentable.h"
+#include "common/readable.h"
 
 namespace steward::cli::dashboard {
 namespace {
@@ -37,7 +38,7 @@ TaintedUpdate describe_update(const LiveGraph& graph, const audit::Answer& answe
   TaintedUpdate out;
   out.update = info.update();
   out.label = accountability::to_string(static_cast<accountability::Label>(info.label()));
-  out.title = info.title().empty() ? "(not kept any more)" : presentable(info.title());
+  out.title = info.title().empty() ? "(not kept any more)" : escape_unreadable(info.title());
   if (info.gate()) {
     out.title = "(a part of what the next one read)";
   } else if (std::cmp_less(info.client(), answer.clients_size())) {
@@ -134,7 +135,10 @@ Result<Taint> TaintWatcher::ask() {
     listed_ = std::move(*listed);
     listed_for_ = std::move(version);
   }
+  const auto adoptions = graph_->adoptions();
+  if (!adoptions) return adoptions.error();
   Taint taint;
+  taint.adoptions = *adoptions;
   taint.site = client_.site;
   taint.updates = overview->updates();
   taint.start_epoch = overview->start_epoch();

@@ -34,6 +34,7 @@ struct Taint {
   std::uint64_t suspect = 0;
   std::uint64_t exposed = 0;
   std::uint64_t mark_count = 0;
+  std::uint64_t adoptions = 0;
   std::vector<std::string> marks;      // the first ones
   std::vector<TaintedUpdate> tainted;  // the first ones
   std::uint32_t start_epoch = 0;       // as in audit::Overview

@@ -81,6 +81,11 @@ inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({
      .excerpt = "a restore is under way",
      .remedy =
          "Let [the restore](recovery.md#restore-a-snapshot) finish, run it again or cancel it."},
+    {.code = "store_full",
+     .sentence = "maxmemory is full: writes that add more than {} bytes are refused. Delete keys, "
+                 "or raise it with `steward maxmemory`",
+     .excerpt = "maxmemory is full",
+     .remedy = "Delete keys, or [raise the limit](#limit-how-much-clients-store)."},
     {.code = "stuck_in_step",
      .sentence =
          "{}{} {} been stuck in one step for {}, in a slow update, a long replay of the log or a "

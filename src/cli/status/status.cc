@@ -20,12 +20,11 @@
 #include "cli/status/slowness.h"
 #include "cli/status/status_table.h"
 #include "cli/status/stored.h"
+#include "cli/status/verdict.h"
 #include "cli/status/wide_links.h"
 #include "common/bytes.h"
 #include "config/address.h"
 #include "process/exit_code.h"
-#include "protocol/epochs/chain_size.h"
-#include "protocol/epochs/later_settings.h"
 #include "wire/offence.h"
 #include "wire/record_health.h"
 #include "wire/site_silence.h"
@@ -283,13 +282,6 @@ nlohmann::json to_json(const epochs::Epoch& epoch, const wire::StatusReply& stat
   return out;
 }
 
-// Figures that those who may lie cannot have made up.
-MemoryFigures believed_memory(const ClusterConfig& config, const Statuses& all) {
-  const Statuses statuses = without_trusted_nodes(config, all);
-  return {reached(config, statuses, &wire::StatusReply::stored_bytes),
-          reached(config, statuses, &wire::StatusReply::max_stored_bytes)};
-}
-
 const char* role_of(const ClusterConfig& config, ServerId id) {
   const SiteConfig& site = config.sites[id.site];
   if (!site.has_executors()) return "server";
@@ -328,7 +320,8 @@ nlohmann::json codes_of(const epochs::Epoch& epoch, const Problems& problems) {
 }
 
 void print_json(const epochs::Epoch& epoch, const Statuses& statuses, const Failures& failures,
-                const Health& health, const Clocks& clocks) {
+                const Verdict& verdict) {
+  const auto& [health, clocks, memory, notes] = verdict;
   nlohmann::json out = {{"cluster", epoch.config.name},
                         {"healthy", health.healthy},
                         {"can_lose", health.can_lose},
@@ -336,7 +329,6 @@ void print_json(const epochs::Epoch& epoch, const Statuses& statuses, const Fail
                         {"problem_codes", codes_of(epoch, health.problems)},
                         {"sites_catching_up", health.catching_up},
                         {"sites_to_readmit", health.to_readmit}};
-  const MemoryFigures memory = believed_memory(epoch.config, statuses);
   out["memory"] = {
       {"stored_bytes", memory.used}, {"maxmemory", memory.limit}, {"full", is_full(memory)}};
   const ChangeStatus change = confirmed_change(epoch, statuses).value_or(ChangeStatus());
@@ -439,23 +431,11 @@ void print_graph(const ClusterConfig& config, const Statuses& statuses) {
   if (graph.exposed() > 0) {
     fmt::print("{} updates are exposed: written by somebody who had seen taint\n", graph.exposed());
   }
-  if (graph.updates_before_history() > 0) {
-    fmt::print("its history is full: the first {} updates cannot be left out any more.\n",
-               graph.updates_before_history());
-  }
-  if (graph.clients_out_of_history() > 0) {
-    fmt::print(
-        "a client has used up its share of the history: some of these still can, but only with all "
-        "that it wrote since.\n");
-  }
-  if (graph.clients_out_of_names() > 0) {
-    fmt::print("names are used up for {} of the clients: further users are not told apart.\n",
-               graph.clients_out_of_names());
-  }
 }
 
 void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Failures& failures,
-                 const Health& health, const Clocks& clocks) {
+                 const Verdict& verdict) {
+  const auto& [health, clocks, memory, notes] = verdict;
   fmt::print("{}", status_table(epoch, statuses, failures, width_of_terminal()));
   fmt::print("{}", describe_wide_links(epoch.config, statuses));
   fmt::print("\n{}", leader_site_line(epoch, statuses));
@@ -464,14 +444,13 @@ void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Fai
   for (const auto& [id, status] : statuses) print_transfer(epoch.member(id), status);
   for (const auto& [id, status] : statuses) print_move(epoch.member(id), status.unmoved_bytes());
   fmt::print("{}", describe_scrubs(epoch, holders));
-  const MemoryFigures memory = believed_memory(epoch.config, statuses);
   // Older servers say neither.
   if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));
   fmt::print("{}", describe_time_lag(clocks));
   const std::vector<std::string> slowness = describe_slowness(epoch, statuses);
   for (const std::string& line : slowness) fmt::print("{}\n", line);
   if (!slowness.empty()) fmt::print("{}\n", wire::kRemedyForSlowness);
-  fmt::print("{}", describe_detours_and_fitness(epoch.config, statuses));
+  for (const std::string& note : notes) fmt::print("{}\n", note);
   const ChangeStatus change = confirmed_change(epoch, statuses).value_or(ChangeStatus());
   fmt::print("{}", describe_builds(epoch.config, statuses));
   fmt::print("The configuration is that of epoch {}.\n", epoch.number);
@@ -530,23 +509,15 @@ int run(const StatusFlags& flags) {
   const Statuses& statuses = heard->statuses;
   const epochs::Chain& chain = flags.connection.loaded->chain;
   const epochs::Epoch& epoch = chain.current();
-  Health health = judge(epoch, statuses);
-  if (const auto warning = epochs::warning_about_size(chain)) {
-    health.problems.push_back(make_problem("chain_nearly_full", {}, *warning));
-  }
-  if (const auto warning = epochs::warning_about_recovery(epoch)) {
-    health.problems.push_back(make_problem("epoch_recovery_ignored", {}, *warning));
-  }
-  const Clocks clocks = judge_clocks(epoch, statuses, heard->round_trips);
-  health.problems.insert(health.problems.end(), clocks.problems.begin(), clocks.problems.end());
+  const Verdict verdict = judge_cluster(epoch, statuses, heard->round_trips, {.chain = &chain});
   if (flags.json) {
-    print_json(epoch, statuses, heard->failures, health, clocks);
+    print_json(epoch, statuses, heard->failures, verdict);
   } else {
-    print_table(epoch, statuses, heard->failures, health, clocks);
+    print_table(epoch, statuses, heard->failures, verdict);
     if (flags.counters) print_counters(epoch, statuses);
   }
   if (statuses.empty()) return process::report({ErrorCode::kUnavailable, "no server answers"});
-  return health.healthy ? process::kExitOk : process::kExitUnhealthy;
+  return verdict.health.healthy ? process::kExitOk : process::kExitUnhealthy;
 }
 
 }  // namespace

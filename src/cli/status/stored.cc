@@ -20,14 +20,14 @@ bool is_full(const MemoryFigures& memory) {
   return memory.limit != 0 && room_left(memory) < std::min(kLargestRecord, memory.used);
 }
 
+Problems find_full_store(const MemoryFigures& memory) {
+  if (!is_full(memory)) return {};
+  return {make_problem("store_full", {}, room_left(memory))};
+}
+
 std::string describe_stored(const MemoryFigures& memory) {
-  std::string text = fmt::format("Keys and values take {} bytes; maxmemory is {}.\n", memory.used,
-                                 memory.limit == 0 ? "not set" : std::to_string(memory.limit));
-  if (!is_full(memory)) return text;
-  return text + fmt::format(
-                    "! maxmemory is full: writes that add more than {} bytes are refused. Delete "
-                    "keys, or raise it with `steward maxmemory`\n",
-                    room_left(memory));
+  return fmt::format("Keys and values take {} bytes; maxmemory is {}.\n", memory.used,
+                     memory.limit == 0 ? "not set" : std::to_string(memory.limit));
 }
 
 }  // namespace steward::cli

@@ -9,6 +9,7 @@ const MAX_LABELLED_SITES = 4;
 const MIN_DETAILED_RADIUS = 30;
 const CAPTION_HEIGHT = 38;
 const NAME_CHARACTER_WIDTH = 9;
+const CONDITION_CHARACTER_WIDTH = 6.5;
 
 /** @typedef {{x: number, y: number}} Point */
 /** @typedef {{width: number, height: number, radius: number, centres: Point[]}} Layout */
@@ -110,11 +111,29 @@ function drawServers(site, radius) {
 }
 
 /**
+ * A name that has no room loses its middle. If two labels would then be equal, all of them begin
+ * with the number of their site.
+ * @param {Site[]} sites
+ * @param {number} width
+ */
+function labelSites(sites, width) {
+  const room = sites.length <= MAX_LABELLED_SITES ? Math.min(width / 2, 360) : 0;
+  const most = Math.max(14, Math.floor(room / NAME_CHARACTER_WIDTH));
+  /** @type {(name: string, length: number) => string} */
+  const shorten = (name, length) => name.length <= length ? name :
+    `${name.slice(0, Math.floor(length / 2))}…${name.slice(1 - Math.ceil(length / 2))}`;
+  const labels = sites.map(({name}) => shorten(name, most));
+  if (new Set(labels).size === labels.length) return labels;
+  return sites.map(({name}, index) => `${index}: ${shorten(name, most - 3)}`);
+}
+
+/**
  * @param {State} state
  * @param {number} index
+ * @param {string} name
  * @param {Layout} layout
  */
-function drawSite(state, index, {width, height, radius, centres}) {
+function drawSite(state, index, name, {width, height, radius, centres}) {
   const site = state.sites[index];
   const {x, y} = centres[index];
   const group = svg("g", {class: `site ${site.condition.level}`, transform: `translate(${x},${y})`},
@@ -127,13 +146,18 @@ function drawSite(state, index, {width, height, radius, centres}) {
     return group;
   }
   const top = centres.length > 2 && y < height / 2 ? -radius - 25 : radius + 20;
-  const name = site.name.length > 14 ? `${site.name.slice(0, 13)}…` : site.name;
-  const half = NAME_CHARACTER_WIDTH * name.length / 2;
+  const half = Math.max(NAME_CHARACTER_WIDTH * name.length,
+                        CONDITION_CHARACTER_WIDTH * label(site.condition).length) / 2;
   const inward = Math.max(half - x, 0) - Math.max(x + half - width, 0);
   group.append(...drawServers(site, radius),
                svg("text", {class: "name", x: inward, y: top}, name),
-               svg("text", {class: "condition", y: top + 15}, label(site.condition)));
+               svg("text", {class: "condition", x: inward, y: top + 15}, label(site.condition)));
   return group;
+}
+
+/** @param {Link} link */
+function loadOf(link) {
+  return (link.forward_bits_per_s || 0) + (link.backward_bits_per_s || 0);
 }
 
 /**
@@ -142,8 +166,7 @@ function drawSite(state, index, {width, height, radius, centres}) {
  */
 function drawLink(link, centres) {
   const [from, to] = [centres[link.one], centres[link.other]];
-  const load = link.forward_bits_per_s + link.backward_bits_per_s;
-  const weight = Math.min(7, Math.max(1.5, 1.5 * Math.log10(load / 1e4)));
+  const weight = Math.min(7, Math.max(1.5, 1.5 * Math.log10(loadOf(link) / 1e4)));
   return svg("path", {
     "class": `link ${link.state}`, "d": `M${from.x},${from.y}L${to.x},${to.y}`,
     "stroke-width":
@@ -167,7 +190,7 @@ function drawLinkLabel(link, centres) {
                  svg("text", {class: "strong", y: 4}, link.state));
     return group;
   }
-  const load = withPrefix(link.forward_bits_per_s + link.backward_bits_per_s, "bit/s");
+  const load = withPrefix(loadOf(link), "bit/s");
   group.append(svg("rect", {x: -37, y: -17, width: 74, height: 34, rx: 6}),
                svg("text", {class: "strong", y: -3}, duration(link.delay_ms)),
                svg("text", {y: 11}, load));
@@ -184,19 +207,20 @@ function drawLegend(state) {
         serverSymbol({role, condition: {level, text}}, "", text === "leader", 8)),
     text);
   fill("legend", ...roles.map((role) => entry(role, "good", role)), entry("leader", "good"),
-       entry("recovering", "warning"), entry("faulty", "bad"), entry("does not answer", "bad"));
+       entry("needs attention", "warning"), entry("faulty", "bad"), entry("does not answer", "bad"));
 }
 
 /** @param {State} state */
 export function drawDiagram(state) {
   const width = byId("diagram").clientWidth;
   const layout = layOut(state.sites.length, width);
+  const names = labelSites(state.sites, width);
   const description = state.sites.map((site) => `${site.name} ${site.condition.text}`).join(", ");
   const labelled = state.sites.length <= MAX_LABELLED_SITES ? state.links : [];
   const attributes = {width, "height": layout.height, "role": "img", "aria-label": description};
   fill("diagram", svg("svg", attributes,
                       ...state.links.map((link) => drawLink(link, layout.centres)),
-                      ...state.sites.map((_, index) => drawSite(state, index, layout)),
+                      ...names.map((name, site) => drawSite(state, site, name, layout)),
                       ...labelled.map((link) => drawLinkLabel(link, layout.centres))));
   drawLegend(state);
 }

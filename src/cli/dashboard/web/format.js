@@ -17,10 +17,11 @@ export function count(value, noun) {
 }
 
 /**
- * @param {number} value
+ * @param {number | null} value
  * @param {string} unit
  */
 export function withPrefix(value, unit) {
+  if (value === null) return UNKNOWN;
   const prefixes = ["", "k", "M", "G", "T"];
   const power = Math.min(prefixes.length - 1, Math.floor(Math.log10(Math.max(value, 1)) / 3));
   return `${number(value / 1000 ** power)} ${prefixes[power]}${unit}`.trim();
@@ -48,7 +49,7 @@ export function capitalized(text) {
  * @param {Condition} condition
  */
 export function label(condition) {
-  return condition.text.replace(/^(is|has) /, "");
+  return condition.text.replace(/^(is|has) (a )?/, "");
 }
 
 /** @param {Server} server */

@@ -5,15 +5,20 @@ import {drawChart} from "./charts.js";
 import {drawDiagram} from "./diagram.js";
 import {byId, fill, html} from "./dom.js";
 import {UNKNOWN, duration, number, timeOfDay, withPrefix} from "./format.js";
-import {showAccountability, showLinks, showServers, showSites, showSlowness, showSummary,
-        showTrouble} from "./panels.js";
+import {showAccountability, showLinks, showNotes, showServers, showSites, showSlowness,
+        showSummary, showTrouble} from "./panels.js";
 
 const INTERVAL_MS = 1000;
 const TIMEOUT_MS = 5000;
 
 /** @type {State | null} */
 let shown = null;
+/** @type {State | null} It differs from `shown` while the page is paused. */
+let latest = null;
+let latestSince = 0;
 let paused = false;
+/** Why `latest` is out of date, or empty. */
+let staleness = "";
 
 /** @param {State} state */
 function showCharts({history}) {
@@ -27,13 +32,31 @@ function showCharts({history}) {
   drawChart("latency", history.map((one) => ({age: one.age_s, value: one.latency_ms})), duration);
 }
 
+/** Says in the banners and in the title whether the page shows the present. */
+function showAge() {
+  const isPaused = paused && shown !== null;
+  document.body.classList.toggle("old", isPaused || staleness !== "");
+  byId("stale").hidden = !staleness;
+  byId("paused").hidden = !isPaused || staleness !== "";
+  if (staleness) {
+    fill("stale", html("code", "", "steward dashboard"),
+         ` ${staleness}, so this page is out of date.`);
+    document.title = "Out of date – Steward";
+  } else if (shown && latest) {
+    const verdict = latest.condition.text;
+    fill("paused", `This page is paused, and shows the state of ${timeOfDay(shown.unix_ms)}. `,
+         html("strong", "", `Now the cluster ${verdict}.`));
+    document.title = `${paused ? "Paused – " : ""}Cluster “${latest.cluster}” ${verdict} – Steward`;
+  }
+}
+
 /** Shows the last state again, in the room that the page has now. */
 function render() {
   if (!shown) return;
   byId("main").hidden = false;
   fill("updated", `${paused ? "Paused at" : "Updated"} ${timeOfDay(shown.unix_ms)}`);
-  for (const show of [showSummary, showSites, showTrouble, showSlowness, showAccountability,
-                      showServers, showLinks, drawDiagram, showCharts]) {
+  for (const show of [showSummary, showSites, showTrouble, showSlowness, showNotes,
+                      showAccountability, showServers, showLinks, drawDiagram, showCharts]) {
     show(shown);
   }
 }
@@ -54,33 +77,53 @@ async function fetchState() {
 
 /** @param {string} reason why the program no longer watches the cluster */
 function showStop(reason) {
-  shown = null;
+  shown = latest = null;
+  staleness = "";
+  showAge();
   byId("main").hidden = true;
   document.title = "Stopped – Steward";
   fill("stopped", `The dashboard has stopped, because ${reason}.`);
+}
+
+/**
+ * The browser may run on another machine, so the age of a state is measured from its first arrival.
+ * @param {State | null} state
+ */
+function take(state) {
+  if (!state) {
+    staleness = "does not answer";
+    return;
+  }
+  if (!latest || state.unix_ms !== latest.unix_ms) latestSince = performance.now();
+  latest = state;
+  staleness = performance.now() - latestSince > TIMEOUT_MS ?
+    `has had no news of the cluster since ${timeOfDay(state.unix_ms)}` : "";
+}
+
+/** A paused page keeps its state, and renews only its banner. */
+function showLatest() {
+  if (!paused || !shown) shown = latest;
+  render();
+  showAge();
 }
 
 /** Runs for as long as the page is open. */
 async function refresh() {
   const state = await fetchState();
   setTimeout(refresh, INTERVAL_MS);
-  byId("stale").hidden = state !== null;
-  document.body.classList.toggle("stale", state === null);
-  if (!state) document.title = "Out of date – Steward";
   byId("stopped").hidden = !(state && "stopped" in state);
   if (state && "stopped" in state) {
     showStop(state.stopped);
     return;
   }
-  if (!state || paused) return;
-  shown = state;
-  render();
+  take(state);
+  showLatest();
 }
 
 byId("pause").addEventListener("click", () => {
   paused = !paused;
   fill("pause", paused ? "Resume" : "Pause");
-  render();
+  showLatest();
 });
 for (const id of ["all-servers", "all-links"]) byId(id).addEventListener("toggle", render);
 window.addEventListener("resize", render);

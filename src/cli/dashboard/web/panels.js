@@ -27,6 +27,11 @@ function withCode(text) {
   return text.split("`").map((part, index) => index % 2 === 1 ? html("code", "", part) : part);
 }
 
+/** @param {string} text */
+function warningItem(text) {
+  return html("li", "warning", ...withCode(capitalized(text)));
+}
+
 /** @param {State} state */
 function describeLeaderSite({sites, leader}) {
   if (sites.length === 1) return [];
@@ -37,7 +42,6 @@ function describeLeaderSite({sites, leader}) {
 
 /** @param {State} state */
 export function showSummary(state) {
-  document.title = `Cluster “${state.cluster}” ${state.condition.text} – Steward`;
   fill("cluster", `Cluster “${state.cluster}” · epoch ${state.epoch}`);
   byId("change").hidden = !state.pending_change;
   fill("change", ...withCode(state.pending_change));
@@ -128,8 +132,7 @@ function transferItem(server, transfer) {
 
 /** @param {State} state */
 export function showTrouble(state) {
-  const problems = state.problems.map((text) => html("li", "warning", capitalized(text)));
-  fill("problems", list(problems, "None."));
+  fill("problems", list(state.problems.map(warningItem), "None."));
   fill("evidence", list(state.accusations.map(accusationItem), "None."));
   const transfers = state.sites.flatMap((site) => site.servers).flatMap(
     (one) => one.report && one.report.transfer ? [transferItem(one, one.report.transfer)] : []);
@@ -143,8 +146,14 @@ export function showTrouble(state) {
 /** @param {State} state */
 export function showSlowness({slowness, remedy_for_slowness}) {
   for (const id of ["slowness-title", "slowness"]) byId(id).hidden = slowness.length === 0;
-  fill("slowness", list(slowness.map((text) => html("li", "warning", capitalized(text))), "None."),
+  fill("slowness", list(slowness.map(warningItem), "None."),
        html("p", "note", remedy_for_slowness));
+}
+
+/** @param {State} state */
+export function showNotes({notes}) {
+  for (const id of ["notes-title", "notes"]) byId(id).hidden = notes.length === 0;
+  fill("notes", list(notes.map(warningItem), "None."));
 }
 
 /**
@@ -199,19 +208,25 @@ export function showAccountability(state) {
 function serverRow(site, server) {
   const {name, address, role, condition, failure, report} = server;
   return [
-    name, server.number, address, site.name, role,
-    html("span", "", badge(condition.level, label(condition)), " ", html("bdi", "note", failure)),
+    badge(condition.level, label(condition)), name, server.number, address, site.name, role,
     report ? number(report.sequence) : UNKNOWN,
     report ? withPrefix(report.resident_bytes, "B") : UNKNOWN,
+    html("bdi", "note", failure),
   ];
 }
 
-/** @param {State} state */
+/**
+ * The condition is the first column and the worst servers are the first rows, so that a small
+ * screen shows them without scrolling.
+ * @param {State} state
+ */
 export function showServers({sites}) {
   if (!byId("all-servers").hasAttribute("open")) return;
-  fill("servers", table(
-    ["Server", "Number", "Address", "Site", "Role", "Condition", "Its sequence", "Its memory"],
-    sites.flatMap((site) => site.servers.map((server) => serverRow(site, server)))));
+  const rows = ["bad", "warning", "good"].flatMap((level) => sites.flatMap(
+    (site) => site.servers.filter((server) => server.condition.level === level)
+      .map((server) => serverRow(site, server))));
+  fill("servers", table(["Condition", "Server", "Number", "Address", "Site", "Role",
+                         "Its sequence", "Its memory", "Failure"], rows));
 }
 
 /** @param {State} state */
@@ -220,9 +235,9 @@ export function showLinks({sites, links}) {
   if (!byId("all-links").hasAttribute("open")) return;
   /** @type {Record<Link["state"], Level>} */
   const levels = {up: "good", unknown: "warning", down: "bad"};
-  fill("links", table(["From", "To", "State", "Delay", "Emulated part", "Load", "Load back"],
+  fill("links", table(["State", "From", "To", "Delay", "Emulated part", "Load", "Load back"],
     links.map((link) => [
-      sites[link.one].name, sites[link.other].name, badge(levels[link.state], link.state),
+      badge(levels[link.state], link.state), sites[link.one].name, sites[link.other].name,
       duration(link.delay_ms), link.emulated_ms > 0 ? duration(link.emulated_ms) : UNKNOWN,
       withPrefix(link.forward_bits_per_s, "bit/s"), withPrefix(link.backward_bits_per_s, "bit/s"),
     ])));

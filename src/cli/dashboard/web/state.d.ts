@@ -37,8 +37,8 @@ interface Link {
   state: "up" | "down" | "unknown";
   delay_ms: number | null;
   emulated_ms: number;
-  forward_bits_per_s: number;
-  backward_bits_per_s: number;
+  forward_bits_per_s: number | null;
+  backward_bits_per_s: number | null;
 }
 
 interface Accusation {
@@ -70,6 +70,7 @@ interface State {
   /** A sentence, or empty. */
   pending_change: string;
   problems: string[];
+  notes: string[];
   slowness: string[];
   remedy_for_slowness: string;
   leader: Leader | null;
