@@ -207,7 +207,7 @@ function drawLegend(state) {
         serverSymbol({role, condition: {level, text}}, "", text === "leader", 8)),
     text);
   fill("legend", ...roles.map((role) => entry(role, "good", role)), entry("leader", "good"),
-       entry("needs attention", "warning"), entry("faulty", "bad"), entry("does not answer", "bad"));
+       entry("warning", "warning"), entry("faulty", "bad"), entry("does not answer", "bad"));
 }
 
 /** @param {State} state */
