@@ -238,12 +238,14 @@ def upgrade(fleet: Fleet) -> None:
     section = fleet.section_of_package("changing", "Upgrade a cluster")
     fleet.operator.follow(section.block("steward backup"))
     clients = [OPERATOR, *GATEWAYS.values()]
-    for address in clients + [address for address in fleet.machines if address not in clients]:
-        machine = fleet.machine(address)
+    machines = [fleet.machine(address) for address in dict.fromkeys([*clients, *fleet.machines])]
+    for machine in machines:
+        machine.follow(section.block("systemctl stop"))
+    for machine in machines:
         machine.receive(fleet.package)
         machine.follow(section.block("apt install"))
         machine.run(f"rm {fleet.package.name}")
-        fleet.check()
+    fleet.check()
     said = fleet.operator.run("steward status")
     expect("<0.4" not in said, f"the package has not restarted every server:\n{said}")
     fleet.operator.follow(section.block("--raise"))
