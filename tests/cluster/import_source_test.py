@@ -32,21 +32,45 @@ class Sources(ImportCase):
         source = self.start_redis("--maxmemory-policy", "allkeys-lru", "--list-compress-depth", 1)
         repeat(source, 200, "'HSET'", "'page' .. i", "'body'", "string.rep('x', 20000)")
         repeat(source, 200, "'SET'", "'text' .. i", "string.rep('x', 15000)")
+        self.leave_free(source, 3 << 20)
+        self.assertIn("400 keys can be imported", self.steward("import", source.address, "--check"))
+
+        source.command("CONFIG", "SET", "maxmemory", 0)
         repeat(source, 100, "'HSET'", "'hash'", "i", "string.rep('x', 40000)")
         # The list is stored compressed, and its large elements follow many small ones.
         repeat(source, 1110, "'RPUSH'", "'list'", "string.rep('x', i > 1100 and 400000 or 1)")
         self.leave_free(source, 3 << 20)
-        self.steward("import", source.address, "--check")
-        self.assertIn("402 keys are imported, and match", self.steward("import", source.address))
+        self.assertIn("--risk-evictions", self.steward("import", source.address, code=BAD_INPUT))
+        self.assertIn("402 keys are imported, and match",
+                      self.steward("import", source.address, "--risk-evictions"))
         self.assertEqual(info(source, "evicted_keys"), 0)
 
         self.leave_free(source, 1 << 20)
-        for more in ["--check"], ["--allow-incomplete"]:
+        for more in ["--check"], ["--allow-incomplete", "--risk-evictions"]:
             said = self.steward("import", source.address, *more, code=BAD_INPUT)
             self.assertIn("maxmemory-policy noeviction", said)
         source.command("CONFIG", "SET", "maxmemory-policy", "noeviction")
         self.steward("import", source.address, "--check")
         self.assertEqual(source.command("DBSIZE"), 402)
+
+    def test_a_key_that_may_not_fit_is_not_read(self):
+        huge = "string.rep('x', i == 2 and 12000000 or 1)"
+        for options, words, reason in (
+                ([], (2000, "'HSET'", "'risky'", "i", huge), "raise its maxmemory"),
+                (["--list-compress-depth", 1], (3, "'RPUSH'", "'risky'", huge), "raise its maxmemory"),
+                ([], (70_000, "'SADD'", "'risky'", "i"), "size is unknown"),
+                (["--rename-command", "MEMORY", ""], (3, "'SADD'", "'risky'", "i"), "size is unknown")):
+            source = self.start_redis("--maxmemory-policy", "allkeys-lru", *options)
+            repeat(source, *words)
+            self.leave_free(source, 6 << 20)
+            said = self.steward("import", source.address, "--check", code=BAD_INPUT)
+            self.assertRegex(said, f"the key 'risky' could make .*{reason}.* --risk-evictions")
+            self.assertIn("maxmemory-policy noeviction", said)
+            self.assertEqual(info(source, "evicted_keys"), 0)
+            self.assertLess(info(source, "total_net_output_bytes"), 1 << 20)
+        self.steward("import", source.address, "--check", "--risk-evictions")
+        source.command("CONFIG", "SET", "maxmemory-policy", "noeviction")
+        self.steward("import", source.address, "--check")
 
     def test_a_reply_that_cannot_be_divided_is_not_asked_for(self):
         source = self.start_redis("--maxmemory-policy", "allkeys-lru",
@@ -57,7 +81,7 @@ class Sources(ImportCase):
         repeat(source, 32, "'HSET'", "'crowded'", "i", "string.rep('x', 400000)")
         for _ in range(3):
             self.leave_free(source, 3 << 20)
-            said = self.steward("import", source.address, "--check", code=BAD_INPUT)
+            said = self.steward("import", source.address, "--check", "--risk-evictions", code=BAD_INPUT)
             key = re.search("reading the key '(.*)' could make the source evict", said)[1]
             self.assertEqual(source.command("DEL", key), 1)
         self.assertEqual(info(source, "evicted_keys"), 0)
@@ -69,7 +93,8 @@ class Sources(ImportCase):
             for limit in 1, 0:
                 self.run_all(source, ("CONFIG", "SET", "maxmemory", limit), ("PING",))
 
-        for walk, more in (1, ["--check"]), (COPYING, []), (COMPARING, ["--allow-incomplete"]):
+        lenient = ["--allow-incomplete", "--risk-evictions"]
+        for walk, more in (1, ["--check"]), (COPYING, []), (COMPARING, lenient):
             source.command("SET", "session", 1, "EX", 90_000)
             said = self.steward("import", self.relay(source, "SCAN", walk, evict), *more, code=CHANGED)
             self.assertIn("has evicted 1 keys", said)

@@ -193,6 +193,11 @@ void add_import(process::Verb app, int& exit_code) {
                 "Accept a copy that may lack keys or writes: from a backup that is cut or\n"
                 "damaged, from a replica without its primary, or from a server whose\n"
                 "INFO cannot show that it is unchanged");
+  verb.add_flag("--risk-evictions", flags->redis.risks_evictions,
+                "Read a collection in small pages although it may not fit into the free\n"
+                "memory of a source that evicts keys. A huge member can then cost the\n"
+                "source keys, even with --check, and the command fails. It is safer to\n"
+                "set the source's maxmemory-policy to noeviction");
   verb.add_option("--password-file", flags->password_file,
                   "File whose only line is the source's password. Without it, the\n"
                   "variable REDISCLI_AUTH applies")

@@ -32,14 +32,13 @@ std::uint64_t largest_member_of(kv::KeyType type) {
 ReplySize reply_size_of(const Key& key, std::optional<std::uint64_t> usage) {
   const std::uint64_t size = std::min(key.size, kMostCountedMembers);
   if (key.is_string()) return {size + kFramingBytes, size + kFramingBytes};
-  const std::uint64_t largest = size * largest_member_of(key.type);
-  if (!usage) return {largest, largest};
+  if (!usage) return {size * largest_member_of(key.type), kUnknownBytes};
   const std::uint64_t stored = std::min(*usage, kMostCountedBytes);
   const std::uint64_t framing = size * words_per_member(key.type) * kFramingBytes;
   const std::uint64_t expected = stored + framing;
-  if (size > kMeasuredMembers) return {expected, std::max(expected, largest)};
+  if (size > kMeasuredMembers) return {expected, kUnknownBytes};
   if (key.type != kv::KeyType::kList) return {expected, expected};
-  return {expected, std::max(expected, std::min(largest, stored * kMostCompression + framing))};
+  return {expected, stored * kMostCompression + framing};
 }
 
 ReadBudget::ReadBudget(const ServerFacts& facts) {

@@ -16,13 +16,15 @@ inline constexpr std::uint64_t kLeastFreeMemory = 2 << 20;
 inline constexpr std::uint64_t kMembersPerPage = 1024;
 // MEMORY USAGE looks at this many members, which takes the server a few milliseconds at most.
 inline constexpr std::uint64_t kMeasuredMembers = 1 << 16;
+// It exceeds the budget of every server that may evict keys.
+inline constexpr std::uint64_t kUnknownBytes = std::uint64_t{1} << 63;
 inline constexpr const char* kRemedyForEviction =
     "run `CONFIG SET maxmemory-policy noeviction` there, or raise its maxmemory";
 
 // The size of one or more replies, in bytes.
 struct ReplySize {
   std::uint64_t expected = 0;
-  std::uint64_t worst = 0;  // It holds unless a member exceeds Steward's limit on values.
+  std::uint64_t worst = 0;  // It holds whatever the members are, so it may be kUnknownBytes.
 
   ReplySize operator+(const ReplySize& other) const {
     return {expected + other.expected, worst + other.worst};
@@ -43,6 +45,7 @@ class ReadBudget {
 
   std::uint64_t keys_per_scan() const;
   // The size of the next page of a collection, whose members should have about `member_bytes` each.
+  // Unless `whole` is harmless, a member beyond Steward's limit on values can exceed the budget.
   std::uint64_t members_per_page(const Key& key, const ReplySize& whole,
                                  std::uint64_t member_bytes) const;
 

@@ -37,6 +37,15 @@ TEST(ReadBudget, NeitherASampleNorACompressedListBoundsAReply) {
   EXPECT_FALSE(budget.is_harmless(reply_size_of(sampled, kMiB).worst));
 }
 
+TEST(ReadBudget, TheLimitOnValuesBoundsNoReply) {
+  const ReplySize unmeasured = reply_size_of({.type = kv::KeyType::kSet, .size = 1}, std::nullopt);
+  const ReplySize compressed = reply_size_of({.type = kv::KeyType::kList, .size = 3}, 150'000);
+  for (const ReplySize& reply : {unmeasured, compressed}) {
+    EXPECT_FALSE(budget_with("allkeys-lru").is_harmless(reply.worst));
+    EXPECT_TRUE(budget_with("noeviction").is_harmless(reply.worst));
+  }
+}
+
 TEST(ReadBudget, AServerThatTellsNothingCountsAsNearlyFull) {
   const ReadBudget budget{ServerFacts()};
   EXPECT_FALSE(budget.is_harmless(kMiB));

@@ -21,6 +21,7 @@ struct RedisOptions {
   std::string key;
   Duration timeout = 60s;  // of each wait for the server
   bool is_shard = false;   // The server may be one node of a Redis Cluster.
+  bool risks_evictions = false;
 };
 
 class RedisConnection {

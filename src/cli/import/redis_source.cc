@@ -52,7 +52,8 @@ class RedisSource final : public Source {
       if (std::chrono::steady_clock::now() - observed_at_ > kLifetimeOfFacts) observe(redis);
       return ReadBudget(watch_.latest());
     };
-    Status walked = walk_redis(redis, {budget, seeks_field_deadlines}, walk, findings);
+    const RedisReading reading{budget, seeks_field_deadlines, options_.risks_evictions};
+    Status walked = walk_redis(redis, reading, walk, findings);
     if (!walked) return walked;
     observe(redis);
     return redis.status();

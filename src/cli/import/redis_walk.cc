@@ -121,6 +121,7 @@ class RedisWalk {
   // The server may lack MEMORY USAGE, and the key may have gone.
   std::optional<std::uint64_t> read_usage() {
     const std::string reply = in_.line();
+    if (reply == "$-1") return 0;
     if (!reply.starts_with(':')) return std::nullopt;
     return kv::parse_integer(BytesView(reply).substr(1));
   }
@@ -206,24 +207,46 @@ class RedisWalk {
     return encoding != "hashtable" && encoding != "skiplist";
   }
 
-  // Fails if even the smallest page of the collection could make the server evict keys. Without a
-  // measurement, it assumes that a compact collection is as small as the server's defaults keep it.
-  void check_pages(const MeasuredKey& measured, std::uint64_t member_bytes) {
+  void refuse(const Key& key, const std::string& reason) {
+    in_.fail(
+        bad_input(fmt::format("reading the key {} could make the source evict keys, because {}",
+                              in_quotes(key.name), reason)));
+  }
+
+  // One member may hold nearly all bytes of a collection, so only the whole size bounds a page.
+  void check_whole(const MeasuredKey& measured) {
+    if (reading_.budget().is_harmless(measured.reply.worst)) return;
+    const std::string reason =
+        measured.reply.worst == kUnknownBytes
+            ? fmt::format(
+                  "its size is unknown (MEMORY USAGE is refused, or the key has over {} "
+                  "members): run `CONFIG SET maxmemory-policy noeviction` there",
+                  kMeasuredMembers)
+            : fmt::format("too little of its maxmemory is free for a reply of up to {} KiB: {}",
+                          measured.reply.worst >> 10, kRemedyForEviction);
+    refuse(measured.key, reason + ", or accept the risk with --risk-evictions");
+  }
+
+  // Fails if even the smallest page of the collection is expected to exceed the budget.
+  void check_smallest_page(const MeasuredKey& measured, std::uint64_t member_bytes) {
     const auto& [key, whole, has_usage] = measured;
     const ReadBudget budget = reading_.budget();
     if (!has_usage || budget.is_harmless(whole.expected)) return;
     const std::uint64_t least_members = key.type == kv::KeyType::kList ? 1 : kMembersPerBucket;
     if (budget.is_harmless(least_members * member_bytes) && !is_scanned_at_once(key)) return;
-    in_.fail(bad_input(fmt::format(
-        "reading the key {} could make the source evict keys, because too little of its maxmemory "
-        "is free for the reply: {}",
-        in_quotes(key.name), kRemedyForEviction)));
+    refuse(key, fmt::format("too little of its maxmemory is free even for the smallest page: {}",
+                            kRemedyForEviction));
   }
 
   void read_pages(const MeasuredKey& measured) {
     const auto& [key, whole, has_usage] = measured;
     std::uint64_t member_bytes = whole.expected / std::max<std::uint64_t>(key.size, 1);
-    check_pages(measured, member_bytes);
+    if (reading_.risks_evictions) {
+      check_smallest_page(measured, member_bytes);
+    } else {
+      check_whole(measured);
+    }
+    if (!in_.ok()) return;
     cutter_.begin(key);
     std::uint64_t next = 0;  // a rank or a cursor
     do {

@@ -14,6 +14,7 @@ struct RedisReading {
   // The walk calls it only while no reply is outstanding, so it may use the connection.
   std::function<ReadBudget()> budget;
   bool seeks_field_deadlines = false;  // It needs Redis 7.4 or Valkey 9.
+  bool risks_evictions = false;        // A collection that may exceed the budget is read in pages.
 };
 
 // After a failure, replies may be outstanding on the connection.
