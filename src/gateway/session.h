@@ -131,7 +131,7 @@ struct Shared {
   std::map<std::uint64_t, const Session*> sessions;
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;
   std::function<bool()> tries_quorum_reads = [] { return false; };  // as in connect::Backend
-  std::function<bool()> reaches_cluster = [] { return true; };      // as in GatewayOptions
+  std::function<bool()> reaches_cluster = [] { return true; };      // Servers answer reads.
   bool refuses_pops = false;        // The gateway has begun to stop.
   std::optional<Instant> last_pop;  // when a client last got an element, which may be a job
   kv::SenderClock clock{host.random()};

@@ -210,6 +210,18 @@ class GatewayFiles(unittest.TestCase):
         bob.sendall(b"PING\r\n")
         self.assertEqual(bob.recv(100), b"+PONG\r\n")
 
+    def test_the_last_authority_can_be_removed(self):
+        self.start()
+        ann = self.connect("ann")
+        ann.sendall(b"PING\r\n")
+        self.assertEqual(ann.recv(100), b"+PONG\r\n")
+        self.put("ca", "")
+        self.assertEqual(ann.recv(100), b"")
+        self.assertEqual(self.admitted(), [])
+        self.wait_for_log("no client is admitted")
+        self.write("ca", "root.crt")
+        wait_for("the authority counts again", lambda: self.admitted(["ann"]) == ["ann"])
+
     def test_a_handshake_that_began_before_a_revocation_admits_nobody(self):
         self.start()
         plain = self.enterContext(socket.create_connection(("127.0.0.1", self.port), PATIENCE_S))

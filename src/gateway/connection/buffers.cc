@@ -116,19 +116,20 @@ std::vector<Buffers::Id> Buffers::overdue(Duration now) {
 
 std::vector<Buffers::Id> Buffers::deadlocked(Duration now) const {
   std::vector<Id> ids;
-  std::pair<std::size_t, Id> longest;
-  bool needs_room = false;
+  std::vector<std::pair<std::size_t, Id>> pipelines;
+  std::size_t cramped = 0;
   for (const auto& [id, holder] : holders_) {
     const Holding& held = holder.holding;
     if (now - held.stalled.value_or(now) < kLongestDeadlock) continue;
     if (held.stranger) {
       if (held.is_cramped) ids.push_back(id);
     } else {
-      needs_room = needs_room || held.is_cramped;
-      longest = std::max(longest, {held.read_ahead, id});
+      if (held.is_cramped) ++cramped;
+      pipelines.emplace_back(held.read_ahead, id);
     }
   }
-  if (needs_room) ids.push_back(longest.second);
+  std::ranges::sort(pipelines, std::greater());
+  for (std::size_t i = 0; i < (cramped + 1) / 2; ++i) ids.push_back(pipelines[i].second);
   return ids;
 }
 

@@ -51,7 +51,8 @@ class Buffers {
   std::vector<Id> overdue(Duration now);
 
   // Who has to go because a pipeline can be neither read nor answered. Of the authenticated clients
-  // it names only the stalled one with the longest pipeline, whose room may be enough for the rest.
+  // it names those with the longest stalled pipelines, and half as many as lack room. Their room
+  // may be enough for the rest, and the halving ends any deadlock in a few rounds.
   std::vector<Id> deadlocked(Duration now) const;
 
   std::size_t shared_bytes() const { return total_; }

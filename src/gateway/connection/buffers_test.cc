@@ -75,6 +75,8 @@ TEST(Buffers, ADeadlockCostsTheLongestStalledPipelineAndEachCrampedStranger) {
   EXPECT_EQ(buffers.deadlocked(9s), Ids{});
   EXPECT_EQ(buffers.deadlocked(10s), (Ids{9, 2}));
   EXPECT_EQ(buffers.deadlocked(15s), (Ids{9, 1}));
+  for (Buffers::Id id = 4; id < 9; ++id) note(id, id << 20, 0s, true);
+  EXPECT_EQ(buffers.deadlocked(15s), (Ids{9, 1, 2, 3})) << "six lack room";
 }
 
 TEST(BuffersInTheWay, WhoKeepsSendingAndNeverFinishesGoes) {

@@ -42,6 +42,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
   // Call it when the gateway begins to stop.
   void refuse_pop();
+  bool awaits_irrevocable_pop() const { return connection_->awaits_irrevocable_pop(); }
   // When the gateway stops: refuses what has not left; whether all is answered; gives up the rest.
   void stop();
   bool all_answered();

@@ -207,8 +207,10 @@ void Common::stop(Duration patience, Host::Task done) {
 
 // A worker may record its job on any connection, even a new one, so every client is served.
 void Common::serve_workers(Duration until, Duration deadline, Host::Task done) {
+  const auto may_get_job = [](const auto& entry) { return entry.second->awaits_irrevocable_pop(); };
   const bool follows_a_pop =
-      shared.last_pop && host.now() - *shared.last_pop < OutstandingPops::kTimeToRecord;
+      (shared.last_pop && host.now() - *shared.last_pop < OutstandingPops::kTimeToRecord) ||
+      std::ranges::any_of(clients, may_get_job);
   if (follows_a_pop && now() < until) {
     probe<"stopping gateway serves its workers">();
     stop_ = host.after(kStopInterval, [this, until, deadline, done = std::move(done)] {

@@ -502,6 +502,14 @@ void Connection::fill(const kv::Response& response) {
   slots_.empty() ? finish_round() : exchange_.drop_answered();
 }
 
+bool Connection::awaits_irrevocable_pop() const {
+  if (pop_.ordered_pop()) return false;
+  for (int i = 0; i < request_.commands_size(); ++i) {
+    if (is_pop(exchange_.spec_of(i))) return true;
+  }
+  return false;
+}
+
 void Connection::note_pops(const kv::Response& response) {
   for (int i = 0; i < response.values_size(); ++i) {
     const kv::Value& value = response.values(i);

@@ -67,6 +67,8 @@ class Connection {
   void on_new_rules();
   Subscriber& subscriber() { return subscriber_; }
   BlockingPop& pop() { return pop_; }
+  // Whether the unanswered commands include a pop whose elements the gateway could not put back.
+  bool awaits_irrevocable_pop() const;
 
   // About the memory that it takes, with the payload of its request.
   std::size_t held_input() const;

@@ -163,6 +163,13 @@ std::vector<Scheduler::Id> Scheduler::failed(Id id, Duration now) {
   return in_vain;
 }
 
+bool Scheduler::are_queries_stalled(Duration now) const {
+  return now - progress_[0] >= kDownAfter &&
+         std::ranges::any_of(flights_, [now](const auto& entry) {
+           return !entry.second.room->update && now - entry.second.left >= kDownAfter;
+         });
+}
+
 void Scheduler::forget(Id id) {
   const auto found = users_.find(id);
   if (found == users_.end()) return;

@@ -53,6 +53,9 @@ class Scheduler {
 
   // How many values one request of the connection had better ask for.
   std::size_t values_at_once(Id id) const;
+  // Whether the servers count as down, because a query has long been under way and they have
+  // answered none meanwhile.
+  bool are_queries_stalled(Duration now) const;
   std::size_t waiting() const;
   std::size_t under_way() const { return flights_.size(); }
 

@@ -38,6 +38,20 @@ TEST(Scheduler, WhatIsUnderWayIsBoundedAndOthersHaveRoom) {
   }
 }
 
+TEST(Scheduler, QueriesAreStalledIfOneIsOldAndNoneIsAnswered) {
+  Scheduler scheduler;
+  scheduler.add(0, true, kSmall, 0s);
+  EXPECT_EQ(let_leave(scheduler, 0s), 1U);
+  EXPECT_FALSE(scheduler.are_queries_stalled(20s)) << "a site that is cut off still answers reads";
+  scheduler.add(1, false, kSmall, 20s);
+  scheduler.add(2, false, kSmall, 20s);
+  EXPECT_EQ(let_leave(scheduler, 20s), 2U);
+  EXPECT_FALSE(scheduler.are_queries_stalled(29s));
+  EXPECT_TRUE(scheduler.are_queries_stalled(30s));
+  scheduler.answered(2, 5, 31s);
+  EXPECT_FALSE(scheduler.are_queries_stalled(32s));
+}
+
 TEST(Scheduler, FastLinksRaiseNoLimitOnReservations) {
   for (const bool is_update : {false, true}) {
     Scheduler scheduler;

@@ -106,7 +106,9 @@ class ListeningGateway final : public Gateway {
     common_->shared.users.unnamed_apart = options.unnamed_apart;
     common_->shared.accountability = options.accountability;
     common_->shared.any_database = options.any_database;
-    common_->shared.reaches_cluster = options.reaches_cluster;
+    common_->shared.reaches_cluster = [this, is_connected = options.reaches_cluster] {
+      return is_connected() && !common_->scheduler.are_queries_stalled(common_->now());
+    };
     common_->shared.request_deadline = options.request_deadline;
     common_->shared.subscribers.timeout = options.subscriber_timeout;
     common_->max_handshakes = options.max_handshakes;

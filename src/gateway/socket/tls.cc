@@ -209,7 +209,12 @@ Status read_authority(SSL_CTX* context, const std::string& path, bool is_reload)
     return unusable(path, "holds a certificate that is not accepted");
   }
   if (authorities.empty()) {
-    return bad_input(path + " holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)");
+    const std::string problem =
+        path + " holds no certificate in PEM form (-----BEGIN CERTIFICATE-----)";
+    // The last authority can be removed like any other.
+    const bool is_blank = file.rest.find_first_not_of(" \t\r\n") == std::string::npos;
+    if (!is_reload || !is_blank) return bad_input(problem);
+    log::warning("{}, so no client is admitted: add an authority's certificate", problem);
   }
   if (may_hold_damaged_list(file.rest)) {
     const std::string problem =

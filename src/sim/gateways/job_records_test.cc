@@ -219,6 +219,21 @@ TEST_F(JobRecords, AStoppingGatewayReadsThemOnAnyConnectionAfterAPlainPop) {
   expect_records_to_be_served(connect("RPUSH q job\nLPOP q\n"));
 }
 
+TEST_F(JobRecords, AStoppingGatewayReadsThemAfterAPlainPopThatWasUnderWay) {
+  User& worker = connect("RPUSH q job\n");
+  backend_.hold();
+  send(worker, "LPOP q\n");
+  begin_to_stop();
+  pass(100ms);
+  backend_.release();
+  pass(1s);
+  EXPECT_THAT(worker.replies, EndsWith("job\r\n"));
+  send(worker, kRecord);
+  EXPECT_THAT(worker.replies, EndsWith(kRecorded));
+  pass(5s);
+  EXPECT_TRUE(has_stopped_);
+}
+
 TEST_F(JobRecords, AStoppingGatewayWaitsForNoneIfNoJobWasTaken) {
   connect("LPOP q\nSET k 1\n");
   begin_to_stop();
