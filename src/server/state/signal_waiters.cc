@@ -1,37 +1,32 @@
 #include "server/state/signal_waiters.h"
 
-#include <algorithm>
-
 namespace steward::state {
+
+SignalWaiters::Waiter SignalWaiters::OfSignal::take(std::uint64_t turn) {
+  const Waiter waiter = by_turn.at(turn);
+  by_turn.erase(turn);
+  turns.erase(waiter.connection);
+  by_value.erase({waiter.wait.at_least, turn});
+  return waiter;
+}
 
 void SignalWaiters::add(Waiter waiter) {
   OfSignal& all = signals_[waiter.wait.signal];
-  std::uint64_t& turn = all.turns[waiter.connection];
-  all.by_turn.erase(turn);
-  turn = ++last_turn_;
+  if (all.turns.contains(waiter.connection)) all.take(all.turns.at(waiter.connection));
+  const std::uint64_t turn = ++last_turn_;
   all.by_turn.emplace(turn, waiter);
-  all.lowest = std::min(all.lowest, waiter.wait.at_least);
-  if (all.by_turn.size() <= kMaxWaiters) return;
-  all.turns.erase(all.by_turn.begin()->second.connection);
-  all.by_turn.erase(all.by_turn.begin());
+  all.turns.emplace(waiter.connection, turn);
+  all.by_value.emplace(waiter.wait.at_least, turn);
+  if (all.by_turn.size() > kMaxWaiters) all.take(all.by_turn.begin()->first);
 }
 
 std::vector<SignalWaiters::Waiter> SignalWaiters::take_reached(wire::Signal signal,
                                                                std::uint64_t value) {
   std::vector<Waiter> reached;
   OfSignal& all = signals_[signal];
-  if (value < all.lowest) return reached;
-  all.lowest = UINT64_MAX;
-  std::erase_if(all.by_turn, [&](const auto& entry) {
-    const Waiter& one = entry.second;
-    if (one.wait.at_least > value) {
-      all.lowest = std::min(all.lowest, one.wait.at_least);
-      return false;
-    }
-    reached.push_back(one);
-    all.turns.erase(one.connection);
-    return true;
-  });
+  while (!all.by_value.empty() && all.by_value.begin()->first <= value) {
+    reached.push_back(all.take(all.by_value.begin()->second));
+  }
   return reached;
 }
 

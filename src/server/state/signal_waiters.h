@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "server/step/output.h"
@@ -25,14 +27,16 @@ class SignalWaiters {
 
   // It replaces the connection's earlier request for the same signal.
   void add(Waiter waiter);
-  // Removes and returns those whose wait this value ends. It is cheap if there are none.
+  // Removes and returns those whose wait this value ends. It does not look at the others.
   std::vector<Waiter> take_reached(wire::Signal signal, std::uint64_t value);
 
  private:
   struct OfSignal {
+    Waiter take(std::uint64_t turn);
+
     std::map<std::uint64_t, Waiter> by_turn;
     std::map<step::ConnectionId, std::uint64_t> turns;
-    std::uint64_t lowest = UINT64_MAX;  // Nobody waits for less.
+    std::set<std::pair<std::uint64_t, std::uint64_t>> by_value;  // Each has a value and a turn.
   };
 
   std::map<wire::Signal, OfSignal> signals_;

@@ -16,6 +16,18 @@ TEST(SignalWaiters, AConnectionWaitsForItsLatestValueOfEachSignal) {
   EXPECT_EQ(waiters.take_reached(wire::Signal::kPermissions, 1).size(), 1U);
 }
 
+// A scan of all waiters for each request would take half a billion steps here.
+TEST(SignalWaiters, RequestsThatAreAnsweredAtOnceLeaveTheOthersAlone) {
+  SignalWaiters waiters;
+  constexpr std::size_t kOthers = SignalWaiters::kMaxWaiters - 1;
+  for (step::ConnectionId id = 1; id <= kOthers; ++id) {
+    waiters.add({id + 1, {wire::Signal::kPermissions, 2}});
+    waiters.add({1, {wire::Signal::kPermissions, 1}});
+    ASSERT_EQ(waiters.take_reached(wire::Signal::kPermissions, 1).size(), 1U);
+  }
+  EXPECT_EQ(waiters.take_reached(wire::Signal::kPermissions, 2).size(), kOthers);
+}
+
 TEST(SignalWaiters, AThousandGatewaysAreAllTold) {
   SignalWaiters waiters;
   for (step::ConnectionId id = 1; id <= 1000; ++id) waiters.add({id, {wire::Signal::kMessages, 1}});
