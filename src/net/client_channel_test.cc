@@ -271,6 +271,19 @@ TEST(ClientSessions, IdleConnectionsDoNotEndAHandshakeThatHasBegun) {
   EXPECT_TRUE(slow.is_greeted());
 }
 
+TEST(ClientSessions, PartialFramesCountAsTheyArrive) {
+  const TestCluster cluster({1});
+  auto options = cluster.options(kServer);
+  options.max_clients_bytes = 1000;
+  options.call_interval = 1000s;  // No periodic check follows the first.
+  TestServer server(options);
+  const RawClient client(cluster);
+  ASSERT_TRUE(client.is_greeted());
+  const Bytes part = Bytes("\0\1\0\0", 4) + Bytes(2000, 'x');
+  ASSERT_GT(SSL_write(client.session.get(), part.data(), static_cast<int>(part.size())), 0);
+  EXPECT_TRUE(eventually([&] { return server.clients_closed() == 1; }));
+}
+
 TEST(DeadClients, LoseTheirPlaces) {
   const TestCluster cluster({1});
   TestServer server(cluster.options(kServer));

@@ -35,6 +35,12 @@ class ClientSessions::Session final : private Connection::Owner {
   void on_frame(Connection&, Bytes frame) override {
     parent_.on_frame(id_, key_, std::move(frame));  // It may destroy this.
   }
+  // Thousands of connections could otherwise fill the memory between two periodic checks.
+  void on_part_of_frame(std::size_t bytes) override {
+    parent_.sent_since_ += bytes;
+    if (parent_.held_ + parent_.sent_since_ <= parent_.options_.max_clients_bytes) return;
+    parent_.keep_within_bounds();  // It may destroy this.
+  }
   void on_written(Connection&, std::size_t) override {}
   void on_closed(Connection& connection, const std::string& reason) override {
     log::debug("the client at {} is gone: {}", connection.remote(), reason);

@@ -118,7 +118,8 @@ void Connection::on_read(const SocketError& error, std::size_t bytes) {
     if (closed_) return;
   }
   if (!sound) return fail("a frame larger than the limit was announced");
-  read();
+  if (parser_.unfinished_bytes() > 0) owner_->on_part_of_frame(bytes);
+  if (!closed_) read();
 }
 
 void Connection::deliver(Bytes frame) {

@@ -54,6 +54,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
    public:
     virtual void on_ready(Connection&) = 0;  // peer_key() is proven; dialling side: and admitted
     virtual void on_frame(Connection&, Bytes frame) = 0;
+    // Up to so many bytes have been added to a frame that is still incomplete.
+    virtual void on_part_of_frame(std::size_t /*bytes*/) {}
     virtual void on_written(Connection&, std::size_t bytes) = 0;  // payload that left the queue
     // The connection is over, by error or by the other side. Not called after close().
     virtual void on_closed(Connection&, const std::string& reason) = 0;

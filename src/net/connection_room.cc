@@ -1,17 +1,15 @@
 #include "net/connection_room.h"
 
-#include <sys/resource.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
 
+#include "common/process_limits.h"
+
 namespace steward::net {
 
 OpenFiles count_open_files() {
-  rlimit limit{RLIM_INFINITY, RLIM_INFINITY};
-  ::getrlimit(RLIMIT_NOFILE, &limit);
-  OpenFiles files{.limit = limit.rlim_cur};
+  OpenFiles files{.limit = open_files_limit()};
   std::error_code failed;
   std::filesystem::directory_iterator entry("/proc/self/fd", failed);
   for (; !failed && entry != std::filesystem::directory_iterator(); entry.increment(failed)) {
