@@ -103,9 +103,10 @@ class Watching(ClusterCase):
         self.assertRegex(second.ask("watch " + "b" * 257), "^refused kBadInput .* 256 bytes")
 
     def test_only_the_rule_of_the_key_counts(self):
-        for owner, words in (("--user=default", ["off"]), ("--key=app", ["~c:*", "+@all"])):
-            self.acl("set", owner, "--", *words)
-            self.addCleanup(self.acl, "delete", owner)
+        self.acl("set", "--user=default", "off")
+        self.addCleanup(self.acl, "set", "--user=default", "on")
+        self.acl("set", "--key=app", "--", "~c:*", "+@all")
+        self.addCleanup(self.acl, "set", "--key=app", "reset", "allkeys", "allchannels", "allcommands")
         program, writer = self.watch("c:"), Program(self)
         self.assertEqual(writer.ask("SET c:1 one"), "OK")
         self.expect(program, "put c:1 one")
