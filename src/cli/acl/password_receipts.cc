@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
@@ -23,13 +24,11 @@ constexpr std::string_view kReceiptsHeading =
 constexpr std::size_t kFewestPasswordsForReceipts = 64;
 
 std::filesystem::path directory_of_receipts() {
-  const auto variable = [](const char* name) {
-    const char* const value = ::secure_getenv(name);
-    return std::filesystem::path(value == nullptr ? "" : value);
-  };
-  if (const auto cache = variable("XDG_CACHE_HOME"); cache.is_absolute()) return cache / "steward";
-  const auto home = variable("HOME");
-  return home.is_absolute() ? home / ".cache/steward" : "";
+  const char* const cache = ::secure_getenv("XDG_CACHE_HOME");
+  if (cache != nullptr && *cache == '/') return std::filesystem::path(cache) / "steward";
+  const char* const home = ::secure_getenv("HOME");
+  if (home != nullptr && *home == '/') return std::filesystem::path(home) / ".cache/steward";
+  return {};
 }
 
 bool is_file_of_receipts(BytesView start) { return start.starts_with(kReceiptsHeading); }
