@@ -112,6 +112,31 @@ TEST_F(FullStore, TakesAnyRemovalThatRebuildsTheNamesEvenBeyondAllReserves) {
   }
 }
 
+// The script spends its work for erasing on "log", so "few" keeps stale names. The next removal
+// rebuilds them. With some sizes and hashes, that splits a node between two long members.
+TEST_F(FullStore, TakesACleanupThatAddsMoreThanAllGarbage) {
+  int grown = 0;
+  for (int trial = 0; trial < 20; ++trial) {
+    const int members = 32 + trial % 5;
+    const int stale = 4 * (members + 3);
+    fill_log(Rules::newest(), 3100, 0);
+    store_.set_memory_limit(0);
+    std::string line = "ZADD few";
+    for (int i = 1000; i < 1000 + stale; ++i) line += fmt::format(" {0} m{0}", i);
+    for (int i = 0; i < 3; ++i) line += fmt::format(" 0 {:n>4999}{}", trial / 5, i);
+    for (int i = 1; i <= members; ++i) line += fmt::format(" {0} {1}{0:02}", i, trial / 5);
+    call(line);
+    ASSERT_EQ(call("EVAL for_i=1,60_do_redis.call('zremrangebyrank','log',0,49)_end_"
+                   "return_redis.call('zremrangebyscore','few',1000,'inf') 0"),
+              std::to_string(stale));
+    while (store_.has_garbage()) store_.remove_expired();
+    store_.set_memory_limit(store_.memory().used);
+    EXPECT_TRUE(commits({"ZREMRANGEBYRANK few -3 -1"})) << trial;
+    if (store_.memory().used > store_.memory().limit) ++grown;
+  }
+  EXPECT_GT(grown, 0);
+}
+
 TEST_F(FullStore, TakesTheRemovalOfAnyRangeOrKey) {
   fill_log(Rules::newest(), 300, 12, 1300);
   store_.set_memory_limit(0);
