@@ -307,7 +307,7 @@ def write_state(cluster: ReleaseCluster, kind: str, record: Json, watcher: str) 
             write_collections(cluster.gateway_ports[0], name, 5)
             write_messages(cluster.gateway_ports[0], name)
             cluster.set_rule("--user", "revoked", "off")
-        if rules >= 9:  # Later versions refuse this deletion, so a replay under them would show.
+        if rules == 9:  # Later versions refuse this deletion, so a replay under them would show.
             cluster.set_rule("--key", "intruder", "~nothing +get")
             cluster.run_as("operator", "acl delete", "--key", "intruder")
         if accountable:
