@@ -66,7 +66,7 @@ struct LinksOptions {
   Settings settings;  // in which others must not differ; empty: nobody is asked
   // Waiting to leave, per server. The default is wire::link_buffer_bytes.
   std::optional<std::size_t> max_peer_queue_bytes;
-  std::size_t max_client_queue_bytes = 32 << 20;  // a client that lets more pile up is cut off
+  std::size_t max_client_queue_bytes = 32 << 20;  // of the unsent frames to one client
   std::size_t max_clients_bytes = 128 << 20;      // of all, with what has come of their frames
   // The default is full_room(). The limit on open files can lower either.
   std::optional<ConnectionRoom> room;

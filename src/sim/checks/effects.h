@@ -1,8 +1,8 @@
 // Bounds what inputs may cause at correct servers, seen from outside:
-//   padding  bytes that an adversary has added are never ordered, executed or sent on
-//   repeats  no executed batch holds an item twice, and a server announces each result once in a
-//   run results  a server forgets no short result of a write while its session lasts volume   what
-//   is ordered stays in proportion to what clients have sent
+// - Padding: bytes that an adversary has added are never ordered, executed or sent on.
+// - Repeats: no executed batch holds an item twice, and a server announces each result once a run.
+// - Results: a server forgets no short result of a write while its session lasts.
+// - Volume: what is ordered stays in proportion to what clients have sent.
 #pragma once
 
 #include <cstdint>
