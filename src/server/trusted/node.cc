@@ -11,6 +11,7 @@
 #include "server/replica/epoch/outsider.h"
 #include "server/replica/epoch/quarantine.h"
 #include "server/step/timer_owners.h"
+#include "server/step/unusable_snapshot.h"
 #include "server/trusted/counters.h"
 #include "server/trusted/feed.h"
 #include "server/trusted/log_check.h"
@@ -132,7 +133,7 @@ void Node::start_ordering() {
 
 // --- inputs
 
-step::Output Node::step(replica::Input input, Duration now) {
+step::Output Node::step(replica::Input input, Duration now) try {
   box_.set_time(now);
   if (forks_.has_stopped()) {
     step_while_stopped(input);
@@ -153,6 +154,11 @@ step::Output Node::step(replica::Input input, Duration now) {
       [&](replica::Answered& in) { on_answer(in); }};
   std::visit(take, input);
   return finish_step();
+} catch (const step::UnusableSnapshot& failure) {
+  step::Output output;
+  output.sync = true;
+  output.failure = failure.error;
+  return output;
 }
 
 // After a fork, the other sites and the operator can still find out what has happened. The
