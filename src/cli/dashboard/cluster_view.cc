@@ -114,13 +114,6 @@ Condition condition_of_server(const Findings& found, ServerId id) {
   return {Level::kGood, "is up"};
 }
 
-Statuses without_convicted(Statuses statuses, const Health& health) {
-  std::erase_if(statuses, [&health](const auto& entry) {
-    return health.faulty.contains(entry.first) || health.diverged.contains(entry.first);
-  });
-  return statuses;
-}
-
 void count_spares(const Findings& found, SiteId site, SiteView& view) {
   const Group& able = found.sound_reach.able(site);
   const std::uint32_t quorum = found.config.sites[site].quorums().quorum();
@@ -257,12 +250,8 @@ void summarize(const Findings& found, ClusterView& view) {
   view.condition = health.problems.empty() ? Condition{Level::kGood, "is healthy"}
                                            : Condition{Level::kWarning, "works, with problems"};
   if (found.config.sites.size() == 1) return;
-  const auto is_sound = [&](SiteId site) {
-    return view.sites[site].condition.level != Level::kBad;
-  };
-  const std::int64_t spare =
-      std::ranges::count_if(found.reach.able_sites(), is_sound) - found.config.quorums().quorum();
-  view.outlook = spare <= 0
+  const std::size_t spare = count_spare_sites(found.config, found.sound_reach.able_sites(), health);
+  view.outlook = spare == 0
                      ? "It cannot afford to lose a site."
                      : fmt::format("It can lose {} whole site{}.", spare, spare == 1 ? "" : "s");
 }
@@ -283,7 +272,7 @@ ClusterView view_cluster(const epochs::Epoch& epoch, Statuses statuses,
   attribute_claims(statuses, view.leader);
   const Verdict verdict = judge_cluster(epoch, statuses, round_trips, background);
   const Health& health = verdict.health;
-  const Statuses sound = without_convicted(without_missing_voters(epoch.config, statuses), health);
+  const Statuses sound = without_unreliable(epoch.config, statuses, health);
   const Reach sound_reach(epoch.config, sound);
   const Findings found{epoch, epoch.config, statuses, witnesses, reach, sound_reach, health};
   const auto sites = static_cast<SiteId>(epoch.config.sites.size());

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/dashboard/test_cluster.h"
+#include "wire/record_health.h"
 #include "wire/status_counters.h"
 
 namespace steward::cli::dashboard {
@@ -62,6 +63,28 @@ TEST(ClusterView, HasTheWarningsOfStatusAboutTheConfigurationAndTheGraph) {
   const ClusterView view = view_cluster(epoch, statuses);
   EXPECT_TRUE(view.problems.at(0).starts_with("epoch recovery has no effect"));
   EXPECT_TRUE(view.notes.at(0).starts_with("names are used up for 1 of the clients"));
+}
+
+TEST(ClusterView, MarksServersThatRefuseClientsOrHaveLostFiles) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  statuses[{0, 1}].add_refused_clients()->set_held(1000);
+  statuses[{0, 2}].mutable_store_loss()->set_is_repaired(false);
+  statuses[{0, 3}].mutable_store_loss()->set_is_repaired(true);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
+  EXPECT_EQ(view.problems.size(), 3U);
+  for (const ServerIndex server : {1U, 2U, 3U}) {
+    EXPECT_EQ(view.sites[0].servers[server].condition.text, "has a problem");
+  }
+}
+
+TEST(ClusterView, HasTheWarningOfStatusAboutARepair) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  wire::RecordHealth{.repaired_bytes = 4096}.put_into(statuses[{0, 2}]);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
+  ASSERT_EQ(view.notes.size(), 1U);
+  EXPECT_TRUE(view.notes[0].ends_with("repaired damaged records with 4096 bytes: check its disk"));
 }
 
 TEST(ClusterView, AServerWithAnotherClusterFileIsMarkedAtAnySequence) {

@@ -345,12 +345,12 @@ void add_spare(const SiteConfig& site, std::size_t servers, std::int64_t executo
   add(static_cast<std::uint64_t>(executors), site.name + "'s executors");
 }
 
-// Missing votes lower only this count, and not the verdict on the cluster. If the other servers are
+// Unreliable servers lower only this count, and not the verdict on the cluster. If the others are
 // too few, updates stand still, and that decides the verdict.
 std::string describe_spare(const ClusterConfig& config, const Statuses& statuses,
-                           const Group& sites) {
-  const Statuses voting = without_missing_voters(config, statuses);
-  const Reach reach(config, voting);
+                           const Group& sites, const Health& health) {
+  const Statuses reliable = without_unreliable(config, statuses, health);
+  const Reach reach(config, reliable);
   Spare spare;
   for (const SiteId site : sites) {
     const SiteConfig& one = config.sites[site];
@@ -358,8 +358,7 @@ std::string describe_spare(const ClusterConfig& config, const Statuses& statuses
     add_spare(one, able == 0 ? 0 : able - one.quorums().quorum(),
               std::max<std::int64_t>(reach.spare_executors(site), 0), spare);
   }
-  const std::size_t able_sites = reach.able_sites().size();
-  const std::size_t more_sites = able_sites == 0 ? 0 : able_sites - config.quorums().quorum();
+  const std::size_t more_sites = count_spare_sites(config, reach.able_sites(), health);
   return fmt::format("It can still lose {}{}{}.",
                      spare.servers.empty() ? "no server" : "servers: " + names(spare.servers),
                      spare.none.empty() ? "" : " (none of " + names(spare.none) + ")",
@@ -512,8 +511,24 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
     health.can_lose = "The clients of a site get no answers, and writes may be lost.";
     return health;
   }
-  health.can_lose = describe_spare(config, statuses, reach.able_sites());
+  health.can_lose = describe_spare(config, statuses, reach.able_sites(), health);
   return health;
+}
+
+Statuses without_unreliable(const ClusterConfig& config, const Statuses& statuses,
+                            const Health& health) {
+  Statuses voting = without_missing_voters(config, statuses);
+  std::erase_if(voting, [&health](const auto& entry) {
+    return health.faulty.contains(entry.first) || health.diverged.contains(entry.first);
+  });
+  return voting;
+}
+
+std::size_t count_spare_sites(const ClusterConfig& config, std::set<SiteId> able_sites,
+                              const Health& health) {
+  for (const SiteId site : health.faulty_sites) able_sites.erase(site);
+  const std::size_t quorum = config.quorums().quorum();
+  return able_sites.size() > quorum ? able_sites.size() - quorum : 0;
 }
 
 }  // namespace steward::cli

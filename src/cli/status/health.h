@@ -1,6 +1,7 @@
 // From what the servers say: is the cluster well, and what can it still lose?
 #pragma once
 
+#include <cstddef>
 #include <set>
 #include <string>
 
@@ -33,5 +34,12 @@ struct Health {
 };
 
 Health judge(const epochs::Epoch& epoch, const Statuses& statuses);
+
+// Leaves out the servers that are faulty, that hold another state, or whose votes are missing.
+Statuses without_unreliable(const ClusterConfig& config, const Statuses& statuses,
+                            const Health& health);
+// How many whole sites the cluster can lose, if its reliable servers keep `able_sites` working.
+std::size_t count_spare_sites(const ClusterConfig& config, std::set<SiteId> able_sites,
+                              const Health& health);
 
 }  // namespace steward::cli

@@ -117,6 +117,8 @@ TEST(Health, NamesTheServerWhoseStateDiffers) {
   const Health health = judge(abc(), statuses);
   ASSERT_EQ(health.problems.size(), 1U);
   EXPECT_NE(health.problems[0].text.find(named("server <2.3>")), std::string::npos);
+  EXPECT_EQ(health.can_lose,
+            "It can still lose servers: 1 more of a, 1 more of b (none of c), and 1 whole site.");
 }
 
 TEST(Health, WhoLiesAboutItsStateAccusesNobody) {
@@ -144,6 +146,7 @@ TEST(Health, NamesAServerOnceEnoughOthersHoldEvidence) {
   EXPECT_NE(health.problems[0].text.find(
                 named("server <1.2> is faulty, say 2 others: it gave a wrong share")),
             std::string::npos);
+  EXPECT_NE(health.can_lose.find("(none of b)"), std::string::npos) << health.can_lose;
 }
 
 TEST(Health, SaysThatAServerIsIgnoredAndHowToHearItAgain) {
@@ -181,6 +184,7 @@ TEST(Health, NamesASiteOnceOneCorrectSiteMustHoldEvidence) {
       health.problems[0].text.rfind("site b lies, by the word of 1 other site: it signed two", 0),
       0U)
       << health.problems[0].text;
+  EXPECT_TRUE(health.can_lose.ends_with("and no site.")) << health.can_lose;
 }
 
 TEST(Health, WordsOffencesItself) {

@@ -24,10 +24,6 @@ std::string describe_scrubs(const epochs::Epoch& epoch, const Statuses& statuses
   bool all = true;
   for (const auto& [id, status] : statuses) {
     const auto health = wire::RecordHealth::of(status);
-    if (health.repaired_bytes > 0) {
-      text += fmt::format("server {} has repaired damaged records with {} bytes: check its disk\n",
-                          epoch.member(id).label(), health.repaired_bytes);
-    }
     if (health.scrubs > 0) oldest = std::max(oldest.value_or(0), health.scrub_age_s);
     all = all && health.scrubs > 0;
     if (health.scrubs > 0 || health.scrub_percent == 0) continue;
@@ -37,6 +33,17 @@ std::string describe_scrubs(const epochs::Epoch& epoch, const Statuses& statuses
   if (!oldest) return text;
   return text + fmt::format("{} last finished a scrub of their records at most {} ago.\n",
                             all ? "These servers" : "The others", age_in_words(*oldest));
+}
+
+std::string describe_repairs(const epochs::Epoch& epoch, const Statuses& statuses) {
+  std::string text;
+  for (const auto& [id, status] : statuses) {
+    const std::uint64_t bytes = wire::RecordHealth::of(status).repaired_bytes;
+    if (bytes == 0) continue;
+    text += fmt::format("server {} has repaired damaged records with {} bytes: check its disk\n",
+                        epoch.member(id).label(), bytes);
+  }
+  return text;
 }
 
 Problems find_damaged(const epochs::Epoch& epoch, const Statuses& statuses) {

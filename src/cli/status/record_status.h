@@ -9,9 +9,11 @@
 
 namespace steward::cli {
 
-// Whole lines: when scrubs last finished, and who has repaired something. Empty for servers of
-// releases without a scrubber.
+// Whole lines: when scrubs last finished. Empty for servers of releases without a scrubber.
 std::string describe_scrubs(const epochs::Epoch& epoch, const Statuses& statuses);
+
+// Returns a line for each server that has repaired damaged records.
+std::string describe_repairs(const epochs::Epoch& epoch, const Statuses& statuses);
 
 // Servers whose records are damaged now.
 Problems find_damaged(const epochs::Epoch& epoch, const Statuses& statuses);

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "cli/status/problem.h"
+#include "cli/status/record_status.h"
 #include "cli/status/slowness.h"
 #include "cli/status/stored.h"
 #include "protocol/epochs/chain_size.h"
@@ -89,8 +90,9 @@ Verdict judge_cluster(const epochs::Epoch& epoch, const Statuses& statuses,
         verdict.clocks.problems}) {
     problems.insert(problems.end(), more.begin(), more.end());
   }
-  std::istringstream detours(describe_detours_and_fitness(config, statuses));
-  for (std::string line; std::getline(detours, line);) verdict.notes.push_back(line);
+  std::istringstream lines(describe_repairs(epoch, holders) +
+                           describe_detours_and_fitness(config, statuses));
+  for (std::string line; std::getline(lines, line);) verdict.notes.push_back(line);
   return verdict;
 }
 

@@ -1,5 +1,6 @@
-// The verdict on a cluster. `steward status` and the live page both show it, and add no warning of
-// their own. The function is pure, and all statuses must be presentable (cli/client/presentable.h).
+// The verdict on a cluster. `steward status` and the live page both show it. Their only other
+// warnings are those of describe_slowness() and advise_on_rate(), which both call. The function is
+// pure, and all statuses must be presentable (cli/client/presentable.h).
 #pragma once
 
 #include <string>
