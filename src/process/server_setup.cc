@@ -291,12 +291,13 @@ class Process {
 
   // A disk that is busy with lost files looks stuck, but an exit would lose them for good.
   bool stop_after_repair(runtime::ServerHost& host) const {
-    if (host.stop_unless_stuck()) return true;
-    if (!deadline_.losses()->is_repairing()) return false;
-    log::warning("the server stops only when its lost files have been written again");
-    deadline_.await_repair();
-    std::this_thread::sleep_for(kPauseAfterRepair);
-    return host.stop_unless_stuck();
+    while (!host.stop_unless_stuck()) {
+      if (!deadline_.losses()->is_repairing()) return false;
+      log::warning("the server stops only when its lost files have been written again");
+      deadline_.await_repair();
+      std::this_thread::sleep_for(kPauseAfterRepair);
+    }
+    return true;
   }
 
   // It also logs what becomes of damaged records.

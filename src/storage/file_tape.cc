@@ -243,7 +243,7 @@ bool FileTape::shrink_spare(std::size_t kept, std::uint64_t by) {
   const std::string path = path_of(*spare);
   std::error_code failed;
   const std::uint64_t bytes = std::filesystem::file_size(path, failed);
-  if (failed || bytes <= by) {
+  if (failed || bytes <= by || !options_.files->has_directory()) {
     (void)env_->DeleteFile(path);
     return true;
   }
@@ -270,6 +270,7 @@ void FileTape::drop_before(std::uint64_t first) {
 // Dropped bytes also lie before the span in its first file, and behind it in a reused spare.
 bool FileTape::trim() {
   if (shrink_spare(0, options_.file_bytes)) return true;
+  if (!options_.files->has_directory()) return false;
   std::unique_lock lock(mutex_);
   const std::uint64_t first = first_;
   lock.unlock();

@@ -53,6 +53,11 @@ IOStatus open_regular(const std::string& path, std::shared_ptr<const Fd>& file,
   return IOStatus::OK();
 }
 
+bool has_name(const Fd& file) {
+  struct stat about {};
+  return ::fstat(file.get(), &about) == 0 && about.st_nlink > 0;
+}
+
 bool is_append_only(HeldFile::Kind kind) {
   return kind != HeldFile::Kind::kMarker && kind != HeldFile::Kind::kRecords;
 }
@@ -135,7 +140,13 @@ class HeldFile::Overwriter final : public rocksdb::FSRandomRWFile {
   IOStatus Write(std::uint64_t offset, const rocksdb::Slice& data, const IOOptions& options,
                  IODebugContext* debug) override {
     const std::shared_lock lock(file_->handles_mutex_);
-    return (*handle_)->Write(offset, data, options, debug);
+    IOStatus status = (*handle_)->Write(offset, data, options, debug);
+    if (!status.ok() || file_->kind_ != Kind::kMarker) return status;
+    file_->note_overwrite(offset, data.ToStringView());
+    if (const auto& moved = file_->moved_marker_) {
+      moved->Write(offset, data, options, debug).PermitUncheckedError();
+    }
+    return status;
   }
   IOStatus Read(std::uint64_t offset, std::size_t bytes, const IOOptions& options,
                 rocksdb::Slice* result, char* scratch, IODebugContext* debug) const override {
@@ -185,7 +196,7 @@ IOStatus HeldFile::open(const std::string& path, Kind kind, std::shared_ptr<Held
     const std::size_t last = std::min<std::uint64_t>(size, kTailBytes);
     held->tail_ = {size, read_or_zeros(*held->descriptor_, size - last, last)};
   }
-  if (kind == Kind::kMetadata && size <= kMostInheritedMetadata) {
+  if ((kind == Kind::kMetadata || kind == Kind::kMarker) && size <= kMostInheritedMetadata) {
     held->content_ = read_or_zeros(*held->descriptor_, 0, size);
   }
   file = std::move(held);
@@ -226,6 +237,13 @@ void HeldFile::note_append(BytesView bytes) {
   if (content_) content_->append(bytes);
 }
 
+void HeldFile::note_overwrite(std::uint64_t offset, BytesView bytes) {
+  const std::lock_guard lock(mutex_);
+  if (!content_) return;
+  content_->resize(std::max<std::uint64_t>(content_->size(), offset + bytes.size()));
+  content_->replace(offset, bytes.size(), bytes);
+}
+
 bool HeldFile::has_tail(const Tail& tail) const {
   Bytes found(tail.bytes.size(), '\0');
   const ssize_t done = ::pread(descriptor_->get(), found.data(), found.size(),
@@ -249,7 +267,8 @@ HeldFile::State HeldFile::inspect(const std::string& path) {
   if (is_overwritten_ && content_) return State::kRestorable;
   if (is_overwritten_) return kind_ == Kind::kLog ? State::kCutLog : State::kGone;
   const bool is_replaced = is_found && (about.st_dev != device_ || about.st_ino != inode_);
-  return is_missing || is_replaced ? State::kRestorable : State::kInPlace;
+  const bool is_cut = is_found && content_ && std::cmp_less(about.st_size, content_->size());
+  return is_missing || is_replaced || is_cut ? State::kRestorable : State::kInPlace;
 }
 
 // The copy of a log ends at its last record, because the handle that writes it goes on from there.
@@ -293,6 +312,9 @@ IOStatus HeldFile::restore(rocksdb::FileSystem& system, const std::string& tempo
   if (status.ok()) status = system.RenameFile(temporary, path, {}, nullptr);
   if (!status.ok()) return status;
   if (appender_) appender_ = std::move(copy);
+  if (kind_ == Kind::kMarker && !overwriters_.empty() && has_name(*descriptor())) {
+    moved_marker_ = std::move(overwriters_.front());
+  }
   std::ranges::move(moved, overwriters_.begin());
   const std::lock_guard lock(mutex_);
   descriptor_.swap(copied);

@@ -67,15 +67,19 @@ class HeldFile : public std::enable_shared_from_this<HeldFile> {
   explicit HeldFile(Kind kind) : kind_(kind) {}
 
   void note_append(BytesView bytes);
+  void note_overwrite(std::uint64_t offset, BytesView bytes);
   bool has_tail(const Tail& tail) const;  // The caller holds `mutex_`.
   rocksdb::IOStatus copy_to(rocksdb::FSWritableFile& copy) const;
 
   const Kind kind_;
 
-  // Writers share it. Whoever changes the two members after it holds it alone.
+  // Writers share it. Whoever changes the three members after it holds it alone.
   std::shared_mutex handles_mutex_;
   std::unique_ptr<rocksdb::FSWritableFile> appender_;
   Overwriters overwriters_;
+  // A marker that has been moved away goes on counting the writes. The files that were moved with
+  // it lack those writes, so they cannot pass for the current store.
+  std::unique_ptr<rocksdb::FSRandomRWFile> moved_marker_;
 
   mutable std::mutex mutex_;  // It guards what follows, and is taken after `handles_mutex_`.
   std::shared_ptr<const Fd> descriptor_;
@@ -84,7 +88,7 @@ class HeldFile : public std::enable_shared_from_this<HeldFile> {
   Tail tail_;
   Tail inspected_tail_;  // An append after a cut restores the length, but leaves zeros here.
   bool is_overwritten_ = false;
-  std::optional<Bytes> content_;  // Only metadata is small enough for a copy in memory.
+  std::optional<Bytes> content_;  // Only the marker and metadata have a copy in memory.
 };
 
 }  // namespace steward::storage

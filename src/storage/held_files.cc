@@ -37,6 +37,13 @@ std::string without_links(const std::string& path) {
   return failed ? path : real.string();
 }
 
+bool holds_store_files(rocksdb::FileSystem& system, const std::string& directory) {
+  std::vector<std::string> names;
+  if (!system.GetChildren(directory, {}, &names, nullptr).ok()) return true;
+  return std::ranges::any_of(
+      names, [](const std::string& name) { return HeldFile::kind_of(name).has_value(); });
+}
+
 // The sentence for a full disk would otherwise advise a restart, which would lose the data.
 Error cannot_restore(const std::string& path, const IOStatus& status) {
   const std::string cause = status.ToString();
@@ -288,14 +295,17 @@ Status HeldFiles::restore(const std::vector<Loss>& losses) {
   return synced.ok() ? Status() : cannot_restore(options_.directory, synced);
 }
 
-// The files of another directory must neither be overwritten nor mix with ours at the next start.
+// The files of another store must neither be overwritten nor mix with ours at the next start.
+// Any other directory keeps its files and its owner.
 Status HeldFiles::restore_directory() {
   std::error_code ignored;
   const bool is_link = std::filesystem::is_symlink(options_.directory, ignored);
-  if (stamp() == Stamp{}) {
+  const bool is_missing = stamp() == Stamp{};
+  if (is_missing) {
     Status created = create_directory(is_link ? real_directory_ : options_.directory);
     if (!created) return created;
-  } else if (!std::filesystem::is_empty(options_.directory, ignored)) {
+  }
+  if (holds_store_files(*target(), options_.directory)) {
     const auto aside = set_aside(options_.directory);
     if (!aside) return aside.error();
     log::warning("the files that were put in the place of the store are now in {}", *aside);
@@ -303,7 +313,7 @@ Status HeldFiles::restore_directory() {
   auto lock = lock_directory(options_.directory);
   if (!lock) return lock.error();
   struct stat before {};
-  if (::fstat(lock_->get(), &before) == 0) {
+  if (is_missing && lock_ && ::fstat(lock_->get(), &before) == 0) {
     std::ignore = ::fchown(lock->get(), before.st_uid, before.st_gid);
   }
   lock_.emplace(std::move(*lock));

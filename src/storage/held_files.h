@@ -52,6 +52,10 @@ class HeldFiles final : public rocksdb::FileSystemWrapper {
   Status confirm();
   Status inspect_all();
 
+  // Returns false while the path leads to another directory, or to none. No file may be cut by its
+  // name then, because it could be another store's. This never waits for a repair.
+  bool has_directory() const { return !is_guarded_ || is_locked(stamp()); }
+
   // Counts the write-ahead logs that were cut in place. Only RocksDB's memory has their content.
   std::uint64_t cut_logs() const { return cut_logs_; }
 

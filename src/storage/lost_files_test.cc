@@ -103,6 +103,10 @@ class LostFiles : public ::testing::Test {
     ASSERT_GT(count, 0) << part_of_name;
   }
 
+  void exchange_with(const fs::path& other) const {
+    ASSERT_EQ(::renameat2(AT_FDCWD, data().c_str(), AT_FDCWD, other.c_str(), RENAME_EXCHANGE), 0);
+  }
+
   static void remove(const fs::path& file) { fs::remove(file); }
   static void move_away(const fs::path& file) { fs::rename(file, file.string() + ".1"); }
   static void overwrite(const fs::path& file) { std::ofstream(file) << "something else\n"; }
@@ -197,7 +201,7 @@ TEST_F(LostFiles, OfEveryKindAreDurableAgainBeforeAWriteIsConfirmed) {
 }
 
 TEST_F(LostFiles, AreDurableAgainAfterACleanStopWithoutAnotherWrite) {
-  for (const char* name : {".log", "MANIFEST", "CURRENT"}) {
+  for (const char* name : {".log", "MANIFEST", "CURRENT", "STEWARD"}) {
     for (const Damage damage : {remove, overwrite}) {
       begin();
       damage_all(name, damage);
@@ -242,11 +246,38 @@ TEST_F(LostFiles, IncludeTheDirectoryWhichIsLockedAgain) {
 TEST_F(LostFiles, DoNotMixWithAStoreThatHasTakenTheirPlace) {
   begin_recorded();
   ASSERT_TRUE(RocksStore::open(root_ / "other").value()->write({{{"other", "1"}}, {}}, true));
-  ASSERT_EQ(
-      ::renameat2(AT_FDCWD, data().c_str(), AT_FDCWD, (root_ / "other").c_str(), RENAME_EXCHANGE),
-      0);
+  exchange_with(root_ / "other");
   expect_repair_by_the_next_write();
   EXPECT_EQ(RocksStore::open(data() / "damaged-1").value()->scan("other").value().size(), 1U);
+}
+
+TEST_F(LostFiles, ThatWereMovedAwayDoNotPassForTheCurrentStore) {
+  begin_recorded();
+  fs::rename(data(), root_ / "moved");
+  expect_repair_by_the_next_write();
+  const auto moved = RocksStore::open(root_ / "moved");
+  ASSERT_FALSE(moved);
+  EXPECT_NE(moved.error().message.find("its newest writes are lost"), std::string::npos);
+}
+
+TEST_F(LostFiles, LeaveFilesAloneThatBelongToNoStore) {
+  begin_recorded();
+  fs::create_directories(root_ / "other" / "photographs");
+  exchange_with(root_ / "other");
+  expect_repair_by_the_next_write();
+  EXPECT_TRUE(fs::exists(data() / "photographs"));
+}
+
+TEST_F(LostFiles, AreNotTrimmedInAStoreThatHasTakenTheirPlace) {
+  begin_recorded();
+  const std::string name = std::to_string(written_ * kValueBytes / kRecordFileBytes) + ".records";
+  fs::create_directory(root_ / "other");
+  overwrite(root_ / "other" / name);
+  fs::resize_file(root_ / "other" / name, kRecordFileBytes);
+  exchange_with(root_ / "other");
+  EXPECT_FALSE(tape_->trim());
+  expect_repair_by_the_next_write();
+  EXPECT_EQ(fs::file_size(data() / "damaged-1" / name), kRecordFileBytes);
 }
 
 TEST_F(LostFiles, AreRestoredWhileRocksDbFlushesAndCompacts) {
