@@ -424,7 +424,7 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
   // Only f+1 executors are correct. If one has answered before the session expired and another
   // could not, nothing but the refusals of both ends the wait.
   const bool has_answered = request.answers.contains(from);
-  if (has_answered && options_.trust.takes_updates(from)) return;
+  if (has_answered && (options_.trust.takes_updates(from) || request.awaits_laggard())) return;
   // The signature that is being made would be taken for that of the next session.
   if (!request.signed_message) return;
   const bool taken = is_anothers(reply, options_);
@@ -439,6 +439,7 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
   out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
   if (request.is_read && request.refusals.report_execution(options_.trust)) {
     steward::probe<"ordered read is repeated in its session">();
+    ++request.rereads;
     return sign_next(id, request, out);
   }
   steward::probe<"update moves to another session">();

@@ -11,6 +11,7 @@
 // Not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -215,6 +216,7 @@ class Client {
     Sequence seen = 0;                       // what had been executed when it was signed
     Refusals refusals = {};
     std::uint32_t sessions_lost = 0;          // This counts its expired and taken sessions.
+    std::uint32_t rereads = 0;                // So often a read was signed again in its session.
     std::uint32_t waited = 0;                 // in T0, since it was first sent
     std::uint32_t patience = 0;               // of a heavy one, in T0 for each attempt; else 0
     Servers::Moment looked = 0;               // when it was last sent, or waited on
@@ -229,6 +231,10 @@ class Client {
               .is_read = true,
               .min_sequence = min_sequence};
     }
+
+    // A faulty executor could otherwise have a read repeated before a slow one has answered, every
+    // time. The wait doubles with each repeat.
+    bool awaits_laggard() const { return is_read && waited < 1U << std::min(rereads, 16U); }
 
     // Returns the servers that have sent a result or a refusal.
     std::set<ServerIndex> repliers() const {

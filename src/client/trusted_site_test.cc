@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 
 #include "client/client.h"
 #include "client/cluster_options.h"
@@ -123,6 +124,24 @@ TEST_F(TrustedSiteClient, GivesUpWhenOnlyOneCorrectExecutorAnsweredBeforeTheSess
   time_out();
   ASSERT_EQ(out_.completions.size(), 1U);
   EXPECT_EQ(out_.completions[0].result.error().code, ErrorCode::kUnknown);
+}
+
+TEST_F(TrustedSiteClient, AnOrderedReadWaitsEverLongerForASlowExecutor) {
+  client_.order_read("read", 1, 60s, out_);
+  for (const int periods : {1, 2, 4}) {
+    const SignRequest attempt = std::exchange(out_.to_sign, {}).at(0);
+    ASSERT_TRUE(update_.ParseFromString(attempt.update));
+    client_.update_signed(attempt.request, {}, out_);
+    reply(0);
+    reply(1, wire::OUTCOME_RESULT_GONE);
+    for (int i = 0; i < periods; ++i) {
+      reply(0, wire::OUTCOME_RESULT_GONE);
+      EXPECT_TRUE(out_.to_sign.empty()) << periods;
+      time_out();
+    }
+    reply(0, wire::OUTCOME_RESULT_GONE);
+    ASSERT_EQ(out_.to_sign.size(), 1U) << periods;
+  }
 }
 
 TEST_F(TrustedSiteClient, AReadNeedsTwoExecutorsAndCountsAsTheNewerOfTheirStates) {
