@@ -44,7 +44,7 @@ struct Outgoing {
   bool needs_share_file = false;   // is dropped while the last `new_share` could not be kept
 };
 
-// To one connection, or (connection 0) to every open connection of the client with this key.
+// To one connection, or (connection 0) to those of this key's process that the reply names.
 struct ToClient {
   ConnectionId connection = 0;
   Bytes client;

@@ -83,7 +83,8 @@ ServerId SiteClients::beside(std::size_t process) const {
 }
 
 bool SiteClients::is_for(std::size_t process, const wire::Reply& reply) const {
-  return !workload_.is_spread || reply.origin() == wire::owner_of(origin_of(process));
+  const Bytes own = origin_of(process);  // The rule is that of server/runtime/client_connections.h.
+  return own.empty() || reply.origin().empty() || reply.origin() == own;
 }
 
 ServerIndex SiteClients::index_of(const Bytes& server) const {
