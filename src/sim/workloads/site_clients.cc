@@ -82,9 +82,9 @@ ServerId SiteClients::beside(std::size_t process) const {
   return {site_, workload_.is_spread ? static_cast<ServerIndex>(process) : 0};
 }
 
+// The rule is that of server/runtime/client_connections.h. A sole process has no origin.
 bool SiteClients::is_for(std::size_t process, const wire::Reply& reply) const {
-  const Bytes own = origin_of(process);  // The rule is that of server/runtime/client_connections.h.
-  return own.empty() || reply.origin().empty() || reply.origin() == own;
+  return clients_.size() == 1 || reply.origin().empty() || reply.origin() == origin_of(process);
 }
 
 ServerIndex SiteClients::index_of(const Bytes& server) const {
