@@ -24,6 +24,13 @@
 namespace steward::trusted {
 namespace {
 
+step::Output abandon_step(const step::UnusableSnapshot& failure) {
+  step::Output output;
+  output.sync = true;
+  output.failure = failure.error;
+  return output;
+}
+
 // Connects the composed ordering to the executors. A part is given only parts declared above it.
 class Node final : public replica::Server {
  public:
@@ -116,11 +123,13 @@ Status Node::open(const step::layout::Stored& stored) {
   return {};
 }
 
-step::Output Node::start() {
+step::Output Node::start() try {
   quarantine_.start();
   if (!quarantine_.holds()) start_ordering();
   exchange_.start();
   return finish_step();
+} catch (const step::UnusableSnapshot& failure) {
+  return abandon_step(failure);
 }
 
 void Node::start_ordering() {
@@ -155,10 +164,7 @@ step::Output Node::step(replica::Input input, Duration now) try {
   std::visit(take, input);
   return finish_step();
 } catch (const step::UnusableSnapshot& failure) {
-  step::Output output;
-  output.sync = true;
-  output.failure = failure.error;
-  return output;
+  return abandon_step(failure);
 }
 
 // After a fork, the other sites and the operator can still find out what has happened. The

@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "server/state/page_keys.h"
+#include "server/step/unusable_snapshot.h"
 
 namespace steward::trusted {
 
@@ -27,10 +28,8 @@ bool NodeSnapshots::load(const delivery::PageImage& pages) {
   return table_.load(pages) && table_.backlog()->load(pages);
 }
 
-// A quorum of the site has certified it, so a failure to load it is this program's bug.
 void NodeSnapshots::install(Sequence sequence, const delivery::PageImage& pages) {
-  const bool loaded = load(pages);
-  STEWARD_CHECK(loaded);
+  step::require_loaded(load(pages));
   const crypto::Digest digest = store(sequence);
   STEWARD_CHECK(digest == pages.digest());
   kept_.clear();

@@ -1,5 +1,7 @@
 #include "server/trusted/node_snapshots.h"
 
+#include "server/state/page_keys.h"
+#include "server/step/unusable_snapshot.h"
 #include "server/trusted/testing/node_part_test.h"
 #include "storage/testing/memory_store.h"
 
@@ -60,6 +62,14 @@ TEST_F(NodeSnapshotsTest, DamagedPagesAreRefused) {
   step::layout::Stored stored = write_and_read();
   stored.pages[1] = "damaged";
   EXPECT_FALSE(other_.open(stored));
+}
+
+TEST_F(NodeSnapshotsTest, AStateThatCannotBeLoadedAbandonsTheStep) {
+  delivery::PageImage pages = table_.pages();
+  pages.put(state::kExecutionPage, "damaged");
+  EXPECT_THROW(other_.install(8, pages), step::UnusableSnapshot);
+  table_.hold(8, pages);
+  EXPECT_THROW(table_.install(8), step::UnusableSnapshot);
 }
 
 TEST_F(NodeSnapshotsTest, AnInstalledSnapshotReplacesAllThatWasStored) {

@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "server/state/page_keys.h"
 #include "server/state/update_kind.h"
+#include "server/step/unusable_snapshot.h"
 
 namespace steward::trusted {
 
@@ -75,12 +76,11 @@ bool OrderTable::load(const delivery::PageImage& pages) {
   return sessions_.load(pages.contents(state::kTablePages, state::kChangePage, state::kTablePages));
 }
 
-// A correct executor has vouched for the pages, so a failure to load them is this program's bug.
 void OrderTable::install(Sequence sequence) {
   STEWARD_CHECK(holds(sequence));
-  const bool loaded = load(std::exchange(held_, std::nullopt)->second);
+  step::require_loaded(load(std::exchange(held_, std::nullopt)->second));
   if (sequence == 0) progress_.begin_epoch();
-  STEWARD_CHECK(loaded && executed() == sequence);
+  STEWARD_CHECK(executed() == sequence);
 }
 
 }  // namespace steward::trusted
