@@ -109,8 +109,9 @@ inline std::pair<std::string, Bytes> converse(StateMachine& service, const Case&
                     request->update ? "update" : "query", request->is_transaction ? " atomic" : "",
                     request->load.commands, request->load.values, request->load.reserved);
     if (request->pop) {
-      const auto& [type, is_at_upper_end, author] = *request->pop;
-      requests += fmt::format("pops {} {} ", kv::type_name(type), is_at_upper_end ? "high" : "low");
+      const gateway::OrderedPop& pop = *request->pop;
+      requests +=
+          fmt::format("pops {} {} ", kv::type_name(pop.type), pop.at_upper_end ? "high" : "low");
     }
     connection.complete(request->update ? service.apply_from({client, {}}, request->payload)
                                         : service.query_from(client, request->payload));

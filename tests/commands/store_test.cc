@@ -9,7 +9,7 @@
 namespace steward::transcript {
 namespace {
 
-constexpr std::array kVersions = {0U, 6U, 7U, 8U, 9U};
+constexpr std::array kVersions = {0U, 6U, 7U, 8U, 9U, 10U};
 constexpr UnixMs kNow = 5000;  // By this clock the key "old" is overdue.
 constexpr const char* kContents =
     "mset s 10 t text big PAGE ; pexpireat t 9000000000000 ; set old 1 pxat 2000 ; hset h a 1 b x "
