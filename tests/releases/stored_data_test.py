@@ -11,8 +11,10 @@ For the data of 0.4 and later, WATCHER names program_8f00321, compiled against t
 SHOP names program_fb8c4bc, which then uses each raised cluster.
 """
 
+import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -38,6 +40,16 @@ def restricted(now, then):
     if isinstance(now, list) and isinstance(then, list):
         return [*map(restricted, now, then), *now[len(then):]]
     return now
+
+
+def retitled(account):
+    """From cluster version 10 on, the titles of all updates show what they leave out."""
+    long_key = "long key " * 100
+    digest = hashlib.sha256(long_key.encode()).hexdigest()[:16]
+    text = json.dumps(account).replace(
+        f"SET {long_key[:64]}", f"SET '{long_key[:64]}'... (900 bytes, SHA-256 {digest})")
+    text = re.sub(r"MSET \w+:a\b", r"\g<0> (+3 keys)", text)
+    return json.loads(re.sub(r"MSET (\w+:rate|sighting)", r"\g<0> (+1 key)", text))
 
 
 class FixtureCase(unittest.TestCase):
@@ -183,7 +195,7 @@ class StoredData(FixtureCase):
             self.check_account_after_raise()
 
     def check_account_after_raise(self):
-        now, then = self.account(), self.record["account"]
+        now, then = self.account(), retitled(self.record["account"])
         # The load has added updates, none of which is affected.
         self.assertGreater(now["affected"]["updates"], then["affected"]["updates"])
         now["affected"]["updates"] = then["affected"]["updates"]

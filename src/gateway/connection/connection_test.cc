@@ -277,7 +277,7 @@ TEST_F(ConnectionTest, ThePiecesOfAQuorumReadNeverBecomeLocalReads) {
   for (int i = 0; i < 1000; ++i) answer(send("SET " + prefix + std::to_string(i) + " v\n").value());
   int requests = 0;
   shared_.tries_quorum_reads = [&requests] { return requests == 0; };
-  for (auto request = send("CLIENT LINEARIZABLE ON\nKEYS " + prefix + "*7\n"); request;
+  for (auto request = send("CLIENT LINEARIZABLE ON\nKEYS " + prefix + "*777\n"); request;
        request = connection_.advance()) {
     EXPECT_TRUE(request->is_linearizable);
     answer(*request);

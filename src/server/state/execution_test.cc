@@ -203,17 +203,22 @@ TEST_F(Origins, AreToldAResultThatIsNotKept) {
 
 TEST_F(Origins, LoseNoResultOfAWriteToReadsFromVersion10On) {
   std::uint64_t raises = 0;
-  for (const auto& [version, of_write] :
-       {std::pair{9U, wire::OUTCOME_RESULT_GONE}, {10U, wire::OUTCOME_EXECUTED}}) {
+  for (const auto& [version, of_write, of_read] :
+       {std::tuple{9U, wire::OUTCOME_RESULT_GONE, wire::OUTCOME_EXECUTED},
+        {10U, wire::OUTCOME_EXECUTED, wire::OUTCOME_RESULT_GONE}}) {
     run(order(*keys_.client, ++raises, version));
     const std::uint64_t write = raises * 100;
-    run(a_, write, 1, Bytes(100 << 10, 'x'));
-    const auto read = run(a_, write + 1, 1, Bytes(limits::kMaxResultBytes / 2, 'y'), true);
-    run(a_, write + 2, 1, Bytes(limits::kMaxResultBytes / 2, 'y'), true);
+    // The service's result is all that it has been given with the same first byte.
+    const auto payload = [write](std::size_t bytes, std::uint64_t page) {
+      return Bytes(bytes, static_cast<char>(write + page));
+    };
+    run(a_, write, 1, payload(100 << 10, 0));
+    const auto read = run(a_, write + 1, 1, payload(limits::kMaxResultBytes / 2, 1), true);
+    run(a_, write + 2, 1, payload(limits::kMaxResultBytes / 2, 2), true);
     EXPECT_TRUE(read.at(0).is_read());
     EXPECT_GE(read.at(0).result().size(), limits::kMaxResultBytes / 2);
     EXPECT_EQ(told(a_, write, 1), of_write);
-    EXPECT_EQ(told(a_, write + 1, 1), wire::OUTCOME_RESULT_GONE);
+    EXPECT_EQ(told(a_, write + 2, 1), of_read);
   }
 }
 
