@@ -330,8 +330,8 @@ class MechanismDraw {
     }
     if (chosen("the rules are raised from 0", 8)) return Rules::oldest();
     if (chosen("the rules are raised by one", odds(3, 16))) {
-      // Operators also skip a release, so every other seed begins one version earlier.
-      return Rules(kNewestRules - (options_.world.seed % 2 == 0 ? 1U : 2U));
+      // Operators also skip releases, so two seeds in three begin one or two versions earlier.
+      return Rules(kNewestRules - 1 - static_cast<std::uint32_t>(options_.world.seed % 3));
     }
     if (!chosen("the rules are raised from any version", odds(8, 32))) return std::nullopt;
     return Rules(static_cast<std::uint32_t>(random_.below(kNewestRules)));
