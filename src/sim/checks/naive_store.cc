@@ -104,9 +104,13 @@ void NaiveStore::follow_rules(const kv::RulesOrder& order, Rules version) {
   versions_.back().follow(order);
 }
 
-// Every key that has a rule before a restore is limited by it.
-void NaiveStore::drop_rules(Rules version) {
-  versions_.push_back(version.has(Feature::kExplicitRules) ? versions_.back() : NaiveRules());
+// A restore gives any rules a new version, even if it keeps them. Every key that has a rule before
+// a restore is limited by it.
+void NaiveStore::restored(bool takes_snapshots_rules, Rules version) {
+  if (versions_.back().empty()) return;
+  versions_.push_back(versions_.back());
+  if (!takes_snapshots_rules) return;
+  if (!version.has(Feature::kExplicitRules)) versions_.back() = NaiveRules();
   versions_.back().drop_users();
 }
 

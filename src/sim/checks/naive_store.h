@@ -61,7 +61,7 @@ class NaiveStore {
   void log_ends_at(std::uint64_t position) { log_end_ = position; }
   kv::Request permitted_part(BytesView client, const kv::Request& request) const;
 
-  void drop_rules(Rules version);  // A restore has chosen a snapshot that has none.
+  void restored(bool takes_snapshots_rules, Rules version);  // The snapshot has no rules.
 
   void violation(const std::string& what) const { violation_(what); }
   const std::vector<Event>& events() const { return events_; }

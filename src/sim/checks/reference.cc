@@ -180,7 +180,7 @@ void Reference::restore(bool takes_snapshots_rules) {
         store_in(*replaced).lasting_state(),
         takes_snapshots_rules ? RulesOf::kSnapshot : RulesOf::kCluster);
   }
-  if (model_ != nullptr && takes_snapshots_rules) model_->drop_rules(rules_);
+  if (model_ != nullptr) model_->restored(takes_snapshots_rules, rules_);
   if (model_ != nullptr) compare_with(*model_);
   if (collections_ != nullptr) compare_with(*collections_);
   restore_id_.clear();
