@@ -140,6 +140,7 @@ void HeldFiles::release_excess() {
   std::unique_lock lock(mutex_);
   if (files_.size() <= options_.most_held) return;
   std::vector<File> held;
+  held.reserve(files_.size());
   for (const auto& [name, file] : files_) held.push_back(file);
   lock.unlock();
   std::erase_if(held, [](const File& file) { return file->descriptor() == nullptr; });

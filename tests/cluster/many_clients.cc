@@ -3,6 +3,7 @@
 // process is ended. Only for tests.
 #include <boost/asio/io_context.hpp>
 #include <cstdio>
+#include <exception>
 #include <memory>
 #include <span>
 #include <string>
@@ -57,10 +58,13 @@ Error run_clients(const std::vector<std::string>& arguments) {
 }  // namespace
 }  // namespace steward
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
   const std::string why = argc >= 6
                               ? steward::run_clients({argv + 1, argv + argc}).message
                               : "usage: many_clients CLUSTER_FILE KEYS DEADLINE_S COUNT CLIENT...";
   std::fprintf(stderr, "%s\n", why.c_str());
+  return 1;
+} catch (const std::exception& failure) {
+  std::fprintf(stderr, "%s\n", failure.what());
   return 1;
 }

@@ -29,8 +29,9 @@ Result<std::string> keys_of_backup(const Bytes& file) {
     return Status();
   };
   Findings findings;
-  const Status walked =
-      walk_file({"file", input_of(file), {}, 1, state_of(file)}, {visit}, findings);
+  const BackupState state = state_of(file);
+  const Walk walk{visit};
+  const Status walked = walk_file({"file", input_of(file), {}, 1, state}, walk, findings);
   if (!walked) return walked.error();
   return keys;
 }

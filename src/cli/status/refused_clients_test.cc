@@ -50,6 +50,7 @@ TEST_F(RefusedClientsStatus, NamesTheLimitOnOpenFilesAndTheLargestKey) {
 }
 
 TEST_F(RefusedClientsStatus, AFaultyServerCannotChooseTheWords) {
+  // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): a peer can send any number.
   refuse({1, 0}, "\x1b[J\nThe cluster works.", static_cast<wire::ConnectionLimit>(77));
   EXPECT_TRUE(says("server <1.0> has no room for further connections of a client (90 are open)"));
 }
