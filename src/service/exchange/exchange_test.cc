@@ -101,6 +101,15 @@ TEST_F(ExchangeTest, AQueryGetsNoLongResultWithoutAReservation) {
   EXPECT_GT(response_.values(0).ByteSizeLong(), 3'000'000U);
 }
 
+TEST_F(ExchangeTest, AnAttemptWithoutRoomTeachesItToAskForFewValues) {
+  run("client", "SET long " + Bytes(400'000, 'x'));
+  begin(Style::kGateway, Lines(100, "GET long"));
+  const Route query{.is_ordered = false};
+  take(store_.query_from("client", exchange_->next(query, now_, 100).payload));
+  EXPECT_EQ(response_.values_size(), 0);
+  EXPECT_EQ(exchange_->next(query, now_, 100).load.values, 3U);
+}
+
 TEST_F(ExchangeTest, AScriptAndALongKeysOutlastASpentBudget) {
   for (const Style style : {Style::kGateway, Style::kLibrary}) {
     for (const std::string line : {"EVAL return_'a' 0", "KEYS *"}) {

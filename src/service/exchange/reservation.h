@@ -28,6 +28,11 @@ class Reservation {
     return static_cast<std::uint32_t>(last_);
   }
 
+  // So many values of the size that is now expected fill about a megabyte.
+  std::size_t values_at_once() const {
+    return value_bytes_ > kLeastValueBytes ? (1 << 20) / value_bytes_ + 1 : SIZE_MAX;
+  }
+
   // The last attempt stopped at a reply of about this size. Growth in any case ends the attempts.
   void was_too_small(std::size_t needed, bool made_progress) {
     needed_ = std::max(needed, made_progress ? last_ : growth_ * last_);
