@@ -81,9 +81,9 @@ def _reserve(port: int) -> bool:
 def free_ports(count):
     """Ports that nobody listens on, and that no other cluster of these tools gets. None is of the
     range from which the kernel takes the ports of outgoing connections: while a server is down, such
-    a connection could take its port."""
+    a connection could take its port. All lie above 10080, the highest port that browsers refuse."""
     end = int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
-    candidates = range(10000, end if end > 12000 else 60000)
+    candidates = range(10081, end if end > 12000 else 60000)
     ports = []
     while len(ports) < count:
         if _reserve(port := random.choice(candidates)):
