@@ -75,8 +75,8 @@ class FileTape final : public Tape, public BackgroundReads {
   bool shrink_spare(std::size_t kept, std::uint64_t by);
 
   const Options options_;
-  const std::unique_ptr<rocksdb::Env>
-      env_;  // Everything that a power cut may undo goes through it.
+  // Everything that a power cut may undo goes through it.
+  const std::unique_ptr<rocksdb::Env> env_;
 
   // These belong to the thread that appends.
   std::uint64_t end_;
