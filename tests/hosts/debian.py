@@ -8,7 +8,7 @@ from sandbox import Failure, run
 
 SOURCE = Path(__file__).resolve().parents[2]
 PLACE = SOURCE / "build" / "hosts"
-RELEASE_0_3 = "201b8b6"
+LAST_RELEASE = "fb8c4bc"
 TOOLS = {"dbus", "openssh-server", "prometheus", "redis-tools", "systemd", "systemd-sysv"}
 
 
@@ -20,15 +20,15 @@ def package() -> Path:
 
 
 def file_of_release(path: str) -> str:
-    return run("git", "show", f"{RELEASE_0_3}:{path}", cwd=SOURCE)
+    return run("git", "show", f"{LAST_RELEASE}:{path}", cwd=SOURCE)
 
 
 def package_of_release() -> Path:
-    """Release 0.3 with its own units, manual and maintainer scripts, but without man pages."""
-    result = PLACE / f"steward_{RELEASE_0_3}.deb"
+    """The last release with its own units, manual and maintainer scripts, but without man pages."""
+    result = PLACE / f"steward_{LAST_RELEASE}.deb"
     if result.exists():
         return result
-    prefix = Path(run(SOURCE / "tools" / "build-release", RELEASE_0_3).strip())
+    prefix = Path(run(SOURCE / "tools" / "build-release", LAST_RELEASE).strip())
     work = PLACE / "packaging"
     shutil.rmtree(work, ignore_errors=True)
     usr = work / "debian" / "steward" / "usr"
@@ -39,7 +39,7 @@ def package_of_release() -> Path:
         (work / "debian" / name).write_text(file_of_release(f"packaging/debian/{name}"))
     version = run(usr / "bin" / "steward", "--version").split()[1]
     (work / "debian" / "changelog").write_text(
-        f"steward ({version}) bookworm; urgency=medium\n\n  * Release 0.3.\n\n"
+        f"steward ({version}) bookworm; urgency=medium\n\n  * The last release.\n\n"
         f" -- The Steward project <steward@example.org>  {run('date', '-R')}")
     run("sh", "-ec", "export DH_OPTIONS=-psteward DEB_RULES_REQUIRES_ROOT=no; dh_fixperms;"
         "dh_makeshlibs; dh_shlibdeps -- --warnings=0 -xsteward; dh_installdeb; dh_gencontrol;"

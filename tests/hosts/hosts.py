@@ -228,12 +228,13 @@ def restore(fleet: Fleet) -> None:
 
 
 def upgrade(fleet: Fleet) -> None:
-    """Installs release 0.3 by its own manual, upgrades it, and replaces a server."""
+    """Installs the last release by its own manual, upgrades it, and replaces a server."""
     fleet.counter.stop()
     fleet.destroy(*fleet.machines)
     fleet.package = debian.package_of_release()
     create_cluster(fleet)
     write_and_count(fleet)
+    old = fleet.operator.run("steward --version").split()[1]
     fleet.package = debian.package()
     section = fleet.section_of_package("changing", "Upgrade a cluster")
     fleet.operator.follow(section.block("steward backup"))
@@ -247,7 +248,7 @@ def upgrade(fleet: Fleet) -> None:
         machine.run(f"rm {fleet.package.name}")
     fleet.check()
     said = fleet.operator.run("steward status")
-    expect("<0.4" not in said, f"the package has not restarted every server:\n{said}")
+    expect(f" {old} " not in said, f"the package has not restarted every server:\n{said}")
     fleet.operator.follow(section.block("--raise"))
     fleet.check()
     replace(fleet)
