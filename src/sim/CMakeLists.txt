@@ -43,6 +43,6 @@ steward_test(sim
     attacks/attacks_pace_test.cc workloads/message_users_test.cc workloads/collection_users_test.cc
     checks/reference_test.cc testing/violations_test.cc budget_test.cc profile_test.cc checks/answer_bound_test.cc
     faults/lost_voter_test.cc checks/failover_bound_test.cc gateways/gateway_pool_test.cc
-    gateways/job_records_test.cc
+    gateways/job_records_test.cc gateways/quorum_read_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)
