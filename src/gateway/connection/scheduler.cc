@@ -24,6 +24,8 @@ constexpr std::size_t cost_of(std::size_t bytes, std::size_t commands) {
 
 }  // namespace
 
+// The reservation alone would not do, because a query whose result may be short has none. Only the
+// connection's earlier answers show whether such a query is light.
 std::size_t Scheduler::expected_bytes(const User& user, std::size_t if_unknown) const {
   const std::size_t answer = user.load.values * user.value_bytes.value_or(if_unknown);
   return user.load.bytes + std::clamp(answer, user.load.reserved, limits::kMaxResultBytes);
@@ -177,6 +179,10 @@ void Scheduler::forget(Id id) {
   users_.erase(found);
 }
 
+// kv::Exchange lowers this limit once its reservation expects long values, and neither limit covers
+// the other. The reservation does not tell a new connection from one with short values, and sets no
+// limit for either. This limit keeps the first pipeline of a connection from taking a whole room,
+// and a result of many short values near a megabyte.
 std::size_t Scheduler::values_at_once(Id id) const {
   const auto found = users_.find(id);
   if (found == users_.end() || !found->second.value_bytes) return kFirstValues;

@@ -104,7 +104,8 @@ Exchange::Attempt Exchange::next(Route route, UnixMs wall_clock, std::size_t mos
   is_tracked_ |= route.is_tracked;
   route.is_tracked = is_tracked_;
   if (pieces_) return next_piece(route, wall_clock);
-  // The caller judges by the size of results, which is tiny if an attempt has found no room.
+  // The caller derives its limit from the size of results, which is tiny if an attempt has found no
+  // room. Only the reservation learns how long the missing value is. SIZE_MAX forbids any cut.
   if (most_values != SIZE_MAX) most_values = std::min(most_values, reservation_.values_at_once());
   Load load;
   int asked = 0;
