@@ -107,6 +107,8 @@ std::vector<PairedFeature> paired_features() {
       {"collections", reached_probe("node of a collection split")},
       {"Redis transactions", reached_probe("transaction of a Redis user meets a conflict")},
       {"linearizable reads", drew_mechanism("linearizable reads")},
+      {"dropped answers", reached_probe("answer to a read is dropped")},
+      {"reset connections", reached_probe("message to a client is lost with its connection")},
       {"packs", reached_probe("pack executed")},
       {"reservations", reached_probe("result outgrows its reservation")},
       {"large values", has_large_values},

@@ -89,6 +89,17 @@ void CollectionCheck::executed(BytesView payload, const Bytes& result, const kv:
   answer_queries();
 }
 
+// A full store would refuse a script or a transaction with such a removal. No run fills the store,
+// so this checks the cause.
+void CollectionCheck::check_growth(const kv::KvStore& store, std::uint64_t used_before) const {
+  if (steps_.size() != 1 || !store.rules().has(Feature::kUnchargedRebuilds)) return;
+  const CommandWords& command = steps_.front().command;
+  const bool removes = command[0].starts_with("ZREM") || command[0] == "ZPOPMIN";
+  if (removes && store.memory().used > used_before && store.has_garbage()) {
+    violation(abridged(command) + " makes the store larger, although it could free garbage");
+  }
+}
+
 // A gateway sends pops and returns by themselves. A move leaves its job in a list.
 void CollectionCheck::follow_job(const kv::Request& request, const kv::Value& reply) {
   const CommandWords& command = steps_.front().command;

@@ -1,6 +1,6 @@
 // Executes the requests for keys that begin with '#' once more, in the agreed order and on
-// NaiveCollections. It is a violation if the real store replies otherwise, or keeps records when
-// all collections are gone. One thread uses it.
+// NaiveCollections. It is a violation if the real store replies otherwise, keeps records when all
+// collections are gone, or grows needlessly by a removal from a sorted set. One thread uses it.
 #pragma once
 
 #include <cstdint>
@@ -46,6 +46,8 @@ class CollectionCheck {
   // that may change its time or its log.
   void executed(BytesView payload, const Bytes& result, const kv::KvStore& store);
   void follow(kv::KvStore& store);
+  // Call it after executed(), with the bytes that the store used before that request.
+  void check_growth(const kv::KvStore& store, std::uint64_t used_before) const;
 
   std::shared_ptr<const Query> begin_query(CommandWords command);
   void violation(const std::string& what) const { violation_("collections: " + what); }

@@ -42,6 +42,10 @@ Bytes padding(std::size_t bytes) {
   return field + Bytes(kPaddingMark) + Bytes(bytes - kPaddingMark.size(), '.');
 }
 
+void Effects::note_rules(Rules rules, Sequence sequence) {
+  if (!forgets_reads_after_ && rules.has(Feature::kUnstoredReads)) forgets_reads_after_ = sequence;
+}
+
 void Effects::server_stepped(ServerId server, const step::Output& output) {
   for (const step::Outgoing& outgoing : output.sends) {
     const bool is_detoured = outgoing.kind == wire::KIND_DETOURED;
@@ -84,23 +88,34 @@ void Effects::executed(ServerId server, const step::Executed& batch) {
                kMostCopies * asked_bytes_ + kBytesForViews);
 }
 
+Effects::Duty Effects::duty_for(const wire::Reply& reply) const {
+  if (!reply.is_read())
+    return reply.result().size() <= kShortResultBytes ? Duty::kKeep : Duty::kNone;
+  const bool is_unstored = forgets_reads_after_ && reply.sequence() > *forgets_reads_after_;
+  return is_unstored ? Duty::kForget : Duty::kNone;
+}
+
 void Effects::announced(ServerId server, const wire::Reply& reply) {
   if (reply.outcome() != wire::OUTCOME_EXECUTED) return;
-  const bool must_keep = !reply.is_read() && reply.result().size() <= kShortResultBytes;
   const Update update(reply.client(), reply.session(), reply.timestamp());
-  if (announced_[server].emplace(update, must_keep).second) return;
+  if (announced_[server].emplace(update, duty_for(reply)).second) return;
   violation_(fmt::format("effects: server {} announces the result of sequence {} again",
                          to_string(server), reply.sequence()));
 }
 
 void Effects::repeated(ServerId server, const wire::Reply& reply) {
-  if (reply.outcome() != wire::OUTCOME_RESULT_GONE) return;
-  const std::map<Update, bool>& own = announced_[server];
+  const std::map<Update, Duty>& own = announced_[server];
   const auto found = own.find({reply.client(), reply.session(), reply.timestamp()});
-  if (found == own.end() || !found->second) return;
-  violation_(
-      fmt::format("effects: server {} has forgotten the short result of a write at sequence {}",
-                  to_string(server), reply.sequence()));
+  if (found == own.end()) return;
+  if (found->second == Duty::kKeep && reply.outcome() == wire::OUTCOME_RESULT_GONE) {
+    violation_(
+        fmt::format("effects: server {} has forgotten the short result of a write at sequence {}",
+                    to_string(server), reply.sequence()));
+  }
+  if (found->second == Duty::kForget && reply.outcome() == wire::OUTCOME_EXECUTED) {
+    violation_(fmt::format("effects: server {} has kept the result of a read at sequence {}",
+                           to_string(server), reply.sequence()));
+  }
 }
 
 void Effects::check_volume(const std::string& what, std::uint64_t bytes, std::uint64_t allowed) {

@@ -1,17 +1,20 @@
 // Bounds what inputs may cause at correct servers, seen from outside:
 // - Padding: bytes that an adversary has added are never ordered, executed or sent on.
 // - Repeats: no executed batch holds an item twice, and a server announces each result once a run.
-// - Results: a server forgets no short result of a write while its session lasts.
+// - Results: a server forgets no short result of a write while its session lasts, and since
+//   cluster version 10 it keeps no result of a read.
 // - Volume: what is ordered stays in proportion to what clients have sent.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
 
+#include "common/features.h"
 #include "server/replica/server.h"
 
 namespace steward::sim {
@@ -33,6 +36,8 @@ class Effects {
 
   void client_sent(std::size_t bytes) { asked_bytes_ += bytes; }
   void server_started(ServerId server) { announced_.erase(server); }
+  // The cluster has these rules after this sequence.
+  void note_rules(Rules rules, Sequence sequence);
   // For each step of a correct server.
   void server_stepped(ServerId server, const step::Output& output);
 
@@ -42,10 +47,12 @@ class Effects {
     std::uint64_t bytes = 0;
   };
   using Update = std::tuple<Bytes, std::uint64_t, std::uint64_t>;  // client, session, timestamp
+  enum class Duty { kNone, kKeep, kForget };  // what a server must do with a result
 
   void look_for_padding(ServerId server, const char* deed, const Bytes& bytes);
   void ordered(ServerId server, const step::Ordered& batch);
   void executed(ServerId server, const step::Executed& batch);
+  Duty duty_for(const wire::Reply& reply) const;
   void announced(ServerId server, const wire::Reply& reply);
   void repeated(ServerId server, const wire::Reply& reply);
   void check_volume(const std::string& what, std::uint64_t bytes, std::uint64_t allowed);
@@ -56,8 +63,8 @@ class Effects {
   std::uint64_t asked_bytes_ = 0;
   Log executed_;
   std::map<SiteId, Log> ordered_;
-  // These are since the server started, and each says whether the server has to keep the result.
-  std::map<ServerId, std::map<Update, bool>> announced_;
+  std::optional<Sequence> forgets_reads_after_;
+  std::map<ServerId, std::map<Update, Duty>> announced_;  // since the server started
 };
 
 }  // namespace steward::sim

@@ -88,8 +88,12 @@ void NaiveAccount::stop() {
 }
 
 Bytes NaiveAccount::run_in_store(const Author& author, BytesView payload) {
+  const std::uint64_t used_before = store_->memory().used;
   Bytes result = store_->apply_from(author, payload);
-  if (collections_ != nullptr) collections_->executed(payload, result, *store_);
+  if (collections_ != nullptr) {
+    collections_->executed(payload, result, *store_);
+    collections_->check_growth(*store_, used_before);
+  }
   if (model_ == nullptr) return result;
   model_->executed(author.client, payload, result, store_->time(), store_->rules());
   model_->log_ends_at(store_->signal(wire::Signal::kMessages));

@@ -1,22 +1,27 @@
 #include "sim/cluster/client_pool.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "common/probe.h"
 #include "sim/gateways/gateway_pool.h"
 #include "sim/workloads/collection_users.h"
 #include "sim/workloads/message_users.h"
+#include "wire/sessions.h"
 
 namespace steward::sim {
 namespace {
 
 constexpr Duration kBadClientsAfterRestoreBegins = 200ms;
+constexpr Duration kLongestReconnection = 200ms;
 
-// These clients have generators of their own, so that they do not shift the other draws of a run.
+// These parts have generators of their own, so that they do not shift the other draws of a run.
 constexpr std::uint64_t kLeaseSeed = 0x1ea5eULL;
 constexpr std::uint64_t kMessageSeed = 0x3e55a9eULL;
 constexpr std::uint64_t kCollectionSeed = 0xc011ec7ULL;
 constexpr std::uint64_t kGatewaySeed = 0x9a7e3a7ULL;
 constexpr std::uint64_t kBadClientSeed = 0xbadc11e27ULL;
+constexpr std::uint64_t kLostAnswersSeed = 0x1057a25ULL;
 
 }  // namespace
 
@@ -26,7 +31,8 @@ ClientPool::ClientPool(const Environment& environment, Network& network, const C
       network_(network),
       cluster_(cluster),
       processes_(options.workload.processes),
-      lease_users_(env_, Random(options.seed ^ kLeaseSeed), options.has_burst_of_deadlines) {
+      lease_users_(env_, Random(options.seed ^ kLeaseSeed), options.has_burst_of_deadlines),
+      losses_(options.seed ^ kLostAnswersSeed) {
   const bool has_gateways =
       options.has_redis_writers || options.has_collection_users || options.has_message_users;
   Workload workload = options.workload;
@@ -121,6 +127,7 @@ bool ClientPool::idle() const {
 }
 
 void ClientPool::connect(const Bytes& server) {
+  reconnecting_.erase(server);
   connections_[server] = next_connection_;
   next_connection_ += clients_.size() * processes_;
   for (const auto& clients : clients_) {
@@ -129,11 +136,28 @@ void ClientPool::connect(const Bytes& server) {
 }
 
 void ClientPool::disconnect(const Bytes& server) {
+  reconnecting_.erase(server);
   connections_.erase(server);
   for (const auto& clients : clients_) {
     if (clients->talks_to(server)) clients->disconnected(server);
   }
 }
+
+void ClientPool::reset(const Bytes& server) {
+  probe<"message to a client is lost with its connection">();
+  disconnect(server);
+  reconnecting_.insert(server);
+  env_.events.after(losses_.between(1ms, kLongestReconnection), [this, server] {
+    if (reconnecting_.contains(server)) connect(server);
+  });
+}
+
+void ClientPool::heal() {
+  drop_percent_ = reset_percent_ = 0;
+  for (const Bytes& server : std::exchange(reconnecting_, {})) connect(server);
+}
+
+bool ClientPool::strikes(std::uint32_t percent) { return losses_.chance(percent * 10'000); }
 
 void ClientPool::reconnect(SiteId site) {
   for (const auto& [key, connection] : connections_) {
@@ -182,12 +206,17 @@ void ClientPool::carry_to_site(const Machine& from, SiteId site, const step::ToC
     const bool is_meant = to_all ? clients(site).is_for(process, message.message.reply())
                                  : message.connection == first + process;
     if (!is_meant) continue;
+    if (wire::answers_read(message.message) && strikes(drop_percent_)) {
+      probe<"answer to a read is dropped">();
+      continue;
+    }
     const ServerId to = clients(site).beside(process);
     const auto arrival = network_.carry_for_client(from.id(), to, message.message.ByteSizeLong());
     if (!arrival) continue;
     env_.events.at(*arrival, [=, this, &from, id = connection->second, carried = message.message] {
       const auto open = connections_.find(from.key());
       if (open == connections_.end() || open->second != id) return;
+      if (strikes(reset_percent_)) return reset(from.key());
       count_client_hop(from.id(), to);
       clients(site).receive(process, from.key(), carried);
     });

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "sim/attacks/bad_client.h"
@@ -58,6 +59,12 @@ class ClientPool {
   step::ConnectionId new_connection() { return next_connection_++; }  // No client uses it.
   void carry_to_client(const Machine& from, const step::ToClient& message);
 
+  // These apply DropAnswers and ResetConnections of sim/faults/fault_plan.h, and 0 ends each. Bad
+  // clients suffer from neither.
+  void drop_answers_to_reads(std::uint32_t percent) { drop_percent_ = percent; }
+  void reset_connections(std::uint32_t percent) { reset_percent_ = percent; }
+  void heal();  // It ends both, and restores the connections that have been reset.
+
  private:
   void add_bad_client(const std::shared_ptr<const crypto::Signer>& key, Duration pause,
                       Random random);
@@ -65,6 +72,8 @@ class ClientPool {
   void carry_to_server(SiteId site, std::size_t process, const Bytes& server, const Frame& frame);
   void carry_to_site(const Machine& from, SiteId site, const step::ToClient& message);
   void count_client_hop(ServerId from, ServerId to);
+  bool strikes(std::uint32_t percent);
+  void reset(const Bytes& server);
 
   const Environment& env_;
   Network& network_;
@@ -83,6 +92,10 @@ class ClientPool {
   // The connections of the other processes follow it, and then those of the following sites.
   std::map<Bytes, step::ConnectionId> connections_;
   step::ConnectionId next_connection_ = 1;
+  Random losses_;
+  std::uint32_t drop_percent_ = 0;
+  std::uint32_t reset_percent_ = 0;
+  std::set<Bytes> reconnecting_;  // These servers are running, but their connections were reset.
 };
 
 }  // namespace steward::sim

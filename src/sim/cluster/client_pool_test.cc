@@ -46,5 +46,39 @@ TEST(ClientPool, RequestsWaitForConnections) {
   EXPECT_FALSE(pool.clients(0).update_latencies().empty());
 }
 
+TEST(ClientPool, DroppedAnswersStopOnlyReadsUntilTheFaultsEnd) {
+  WorldOptions options;
+  options.workload.think = 20ms;
+  const auto world = *World::make(test_cluster(1, 4), options);
+  const SiteClients& clients = world->client_pool().clients(0);
+  world->inject(DropAnswers{100});
+  world->start_clients();
+  world->run_for(10s);
+  EXPECT_FALSE(clients.update_latencies().empty());
+  EXPECT_TRUE(clients.read_latencies().empty());
+  world->faults().heal_all_but({});
+  world->stop_clients();
+  EXPECT_TRUE(world->settle(60s));
+  EXPECT_EQ(clients.read_latencies().size(), clients.users());
+  EXPECT_EQ(clients.failed(), 0U);
+}
+
+TEST(ClientPool, WritesWhoseRepliesMeetResetsAreExecutedOnceAndAnsweredLater) {
+  WorldOptions options;
+  options.workload.read_percent = 0;
+  const auto world = *World::make(test_cluster(1, 4), options);
+  const SiteClients& clients = world->client_pool().clients(0);
+  world->inject(ResetConnections{100});
+  world->start_clients();
+  world->run_for(2s);
+  EXPECT_EQ(world->checker().updates_executed(), clients.users());
+  EXPECT_TRUE(clients.update_latencies().empty());
+  world->heal();
+  world->stop_clients();
+  EXPECT_TRUE(world->settle(60s));
+  EXPECT_EQ(world->checker().updates_executed(), clients.users());
+  EXPECT_EQ(clients.update_latencies().size(), clients.users());
+}
+
 }  // namespace
 }  // namespace steward::sim

@@ -517,6 +517,7 @@ void Machine::tell(const step::Output& output) const {
 void Machine::observe(const step::Output& output) {
   if (!server_->waits_for_repair()) start_conditions_->on_started();
   if (env_.tell) tell(output);
+  checker_->effects().note_rules(env_.checker.rules(), env_.checker.agreed());
   if (!checker_->distrusts(self_)) checker_->effects().server_stepped(self_, output);
   for (const step::Executed& executed : output.executed) {
     env_.trace.add(Trace::Event::kExecuted);

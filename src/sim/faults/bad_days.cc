@@ -110,6 +110,30 @@ void draw_days_among_sites(DrawnRun& run, const RunOptions& options) {
   }
 }
 
+// A read is ordered only after its queries have failed, so the loss has to last some seconds. Users
+// wait for each answer, so it leaves about half of the run to their usual load.
+void add_loss_of_answers(DrawnRun& run, Duration duration, const Fault& fault, Random& random) {
+  const Duration from = random.between(Duration(0), duration / 4);
+  const Duration length = random.between(duration * 2 / 5, duration * 3 / 5);
+  run.episodes.push_back({from, from + length, false, fault});
+  // Servers say that a result is gone only to a process with an origin. Every real process has one,
+  // but a simulated one has it only if it shares its key.
+  if (exemptions::is_drawn_under(Rules(run.world.rules), Feature::kSessionOwners)) {
+    run.world.workload.processes = std::max(run.world.workload.processes, 2U);
+  }
+}
+
+void draw_lost_answers(DrawnRun& run, const RunOptions& options) {
+  if (auto random = choose(run, options, "answers to reads are lost", 8)) {
+    const std::uint32_t percent = random->below(4) == 0 ? 70 : 100;
+    add_loss_of_answers(run, options.duration, DropAnswers{percent}, *random);
+  }
+  if (auto random = choose(run, options, "servers reset their clients' connections", 8)) {
+    const auto percent = static_cast<std::uint32_t>(5 + random->below(60));
+    add_loss_of_answers(run, options.duration, ResetConnections{percent}, *random);
+  }
+}
+
 void inject_noted(World& world, const Fault& fault) {
   world.note(fmt::format("{:.1f} s: {}", to_ms(world.now()) / 1e3, to_string(fault)));
   world.inject(fault);
@@ -189,6 +213,7 @@ void draw_bad_days(DrawnRun& run, const RunOptions& options) {
     random = choose(run, options, "an operator moves the lead", 5);
     if (random) add_moves_of_lead(run, options.duration, *random);
   }
+  if (options.faults.loss) draw_lost_answers(run, options);
   const bool has_third_site = run.config.sites.size() >= 3;
   if (has_third_site) draw_days_among_sites(run, options);
   if (!exemptions::knows_roles(options.reconfigure) || !options.faults.cuts ||

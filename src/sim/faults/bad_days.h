@@ -1,5 +1,5 @@
 // Ordinary bad days: planned stops, moves of the lead, a slow leader site, broken links between
-// sites, and a second failure after a long outage.
+// sites, lost answers to clients, and a second failure after a long outage.
 #pragma once
 
 #include "sim/swarm.h"

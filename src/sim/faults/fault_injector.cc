@@ -203,6 +203,7 @@ void FaultInjector::heal() {
   if (env_.tell) env_.tell("FAULT", "everything is healed");
   env_.ambushes.lift_all();
   network_.heal();
+  clients_.heal();
   cut_sites_.clear();
   outside_.clear();
   for (const auto& [id, machine] : cluster_.machines()) heal_server(id);
@@ -226,6 +227,7 @@ void FaultInjector::heal_all_but(const std::set<ServerId>& outside) {
     if (!outside.contains(other->id())) spared.insert(other->id());
   }
   network_.spare(std::move(spared));
+  clients_.heal();
   supervisor_.start_others();
   for (const ServerId& server : core) {
     if (cut_sites_.contains(server.site)) apply(CutSite{server.site, false});

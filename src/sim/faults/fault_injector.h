@@ -45,6 +45,8 @@ class FaultInjector {
   };
 
   void apply(const SetNetwork& fault) { network_.set_faults(fault.faults); }
+  void apply(const DropAnswers& fault) { clients_.drop_answers_to_reads(fault.percent); }
+  void apply(const ResetConnections& fault) { clients_.reset_connections(fault.percent); }
   void apply(const Crash& fault) { supervisor_.hold(fault.server); }
   void apply(const SlowCpu& fault) { cluster_.machine(fault.server).slow_cpu(fault.times); }
   void apply(const SlowDisk& fault) { cluster_.machine(fault.server).slow_disk(fault.times); }

@@ -374,6 +374,12 @@ std::string list(const std::vector<ServerId>& servers) {
 double seconds(Duration duration) { return static_cast<double>(duration.count()) / 1e6; }
 
 struct Describe {
+  std::string operator()(const DropAnswers& fault) const {
+    return fmt::format("servers drop {}% of their answers to reads", fault.percent);
+  }
+  std::string operator()(const ResetConnections& fault) const {
+    return fmt::format("{}% of the messages to clients meet a reset", fault.percent);
+  }
   std::string operator()(const Crash& fault) const { return "crash " + to_string(fault.server); }
   std::string operator()(const Terminate& fault) const {
     return "terminate " + to_string(fault.server);
@@ -492,6 +498,8 @@ struct Describe {
 struct End {
   using Maybe = std::optional<Fault>;
   Maybe operator()(const SetNetwork& /*fault*/) const { return SetNetwork{}; }
+  Maybe operator()(const DropAnswers& /*fault*/) const { return DropAnswers{}; }
+  Maybe operator()(const ResetConnections& /*fault*/) const { return ResetConnections{}; }
   Maybe operator()(const Crash& fault) const { return Restart{fault.server}; }
   Maybe operator()(const Terminate& fault) const { return Restart{fault.server}; }
   Maybe operator()(const MoveLead& /*fault*/) const { return std::nullopt; }

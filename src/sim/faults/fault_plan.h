@@ -17,6 +17,15 @@ namespace steward::sim {
 struct SetNetwork {  // among all servers
   NetworkFaults faults;
 };
+// Each server drops this share of its answers to reads, as it does while a client's queue is full.
+struct DropAnswers {
+  std::uint32_t percent = 0;
+};
+// This share of the messages to clients is lost because the sender's connections to clients are
+// reset. All else in flight on them is lost too, and the clients soon connect again.
+struct ResetConnections {
+  std::uint32_t percent = 0;
+};
 struct Crash {
   ServerId server;
 };
@@ -172,10 +181,11 @@ struct Ambush {
   bool on = true;
   bool operator==(const Ambush&) const = default;
 };
-using Fault = std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk,
-                           SlowLinks, SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback,
-                           FailDisk, LoseDisk, Ambush, Rot, RaiseRules, BackUpSite, LoseSite,
-                           DeclareGone, LoseDisks, Terminate, MoveLead>;
+using Fault =
+    std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk, SlowLinks,
+                 SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback, FailDisk, LoseDisk,
+                 Ambush, Rot, RaiseRules, BackUpSite, LoseSite, DeclareGone, LoseDisks, Terminate,
+                 MoveLead, DropAnswers, ResetConnections>;
 
 // What ends it; nullopt for what has no end.
 std::optional<Fault> ended(const Fault& fault);

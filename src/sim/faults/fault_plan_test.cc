@@ -57,10 +57,9 @@ TEST(FaultPlan, NeverMoreThanTheClusterTolerates) {
     }
   }
   EXPECT_GT(cuts, 100U);
-  EXPECT_EQ(seen.size(), std::variant_size_v<Fault> - 10)
-      << "every kind is drawn except Restart, acts of operators, forced disk loss and faults of a "
-         "whole "
-         "site";
+  EXPECT_EQ(seen.size(), std::variant_size_v<Fault> - 12)
+      << "every kind is drawn except Restart, acts of operators, forced disk loss, lost answers "
+         "and faults of a whole site";
 }
 
 TEST(FaultPlan, KeepsFaultsOutsideOfACoreOnly) {

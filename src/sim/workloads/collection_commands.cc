@@ -132,16 +132,16 @@ std::vector<CommandWords> draw_enqueuing(Random& random, std::uint64_t job) {
   return {{"RPUSH", "#new", name}, {"LMOVE", "#new", "#queue", "LEFT", "RIGHT"}};
 }
 
-std::vector<CommandWords> draw_late_cleanup(Random& random) {
+Transactions draw_late_cleanup(Random& random) {
   const std::uint64_t last = 2000 + random.below(500);
-  std::vector<CommandWords> commands = {bulk_script("#z0", "ZADD", 0, 2500, 1),
-                                        bulk_script("#z0", "ZREMRANGEBYRANK", 1, last, 1)};
-  if (last % 3 != 0) return commands;
-  // Only two long members and a short one are left, whose new names outweigh what is freed.
-  commands.back()[6] = "-3";
-  commands.insert(commands.begin(),
-                  {"ZADD", "#z0", "1000", Bytes(7000, 'a'), "1000", Bytes(7000, 'b')});
-  return commands;
+  const CommandWords fill = bulk_script("#z0", "ZADD", 0, 2500, 1);
+  CommandWords removal = bulk_script("#z0", "ZREMRANGEBYRANK", 1, last, 1);
+  if (last % 3 != 0) return Transactions(1, {fill, removal});
+  // Only two long members and a short one are left, whose new names outweigh what is freed. The
+  // removal travels alone, so that the checker sees by how much it changes the store.
+  removal[6] = "-3";
+  const CommandWords add = {"ZADD", "#z0", "1000", Bytes(7000, 'a'), "1000", Bytes(7000, 'b')};
+  return {{add, fill}, {removal}};
 }
 
 CommandWords draw_blocking_pop(Random& random) { return draw_one_of(random, kBlockingPops); }

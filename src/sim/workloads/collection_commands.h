@@ -22,8 +22,9 @@ CommandWords command_of_bulk_script(const CommandWords& eval);
 
 CommandWords draw_collection_read(Random& random);
 CommandWords draw_collection_write(Random& random);
+using Transactions = std::vector<std::vector<CommandWords>>;
 // These fill a sorted set, and remove a range that is long enough to leave stale names.
-std::vector<CommandWords> draw_late_cleanup(Random& random);
+Transactions draw_late_cleanup(Random& random);
 
 // These put a job into one of the queues, and try to take one.
 std::vector<CommandWords> draw_enqueuing(Random& random, std::uint64_t job);

@@ -62,11 +62,17 @@ void CollectionUsers::act(Writer& writer) {
     return burst(writer);
   }
   if (random_.below(8) == 0 && std::exchange(owes_late_cleanup_, false)) {
-    return writer.site.send(draw_late_cleanup(random_), CollectionSite::Form::kTransaction,
-                            [this, &writer](const auto& /*reply*/) { pause(writer); });
+    return send_in_turn(writer, draw_late_cleanup(random_));
   }
   if (random_.below(12) == 0) return set_or_ask_work_factor(writer);
   random_.below(8) == 0 ? query(writer) : update(writer);
+}
+
+void CollectionUsers::send_in_turn(Writer& writer, const Transactions& transactions) {
+  if (transactions.empty()) return pause(writer);
+  const Transactions rest(transactions.begin() + 1, transactions.end());
+  writer.site.send(transactions.front(), CollectionSite::Form::kTransaction,
+                   [this, &writer, rest](const auto& /*reply*/) { send_in_turn(writer, rest); });
 }
 
 void CollectionUsers::begin(Writer& writer) {

@@ -8,6 +8,7 @@
 
 #include "sim/gateways/queue_worker.h"
 #include "sim/gateways/worker_crew.h"
+#include "sim/workloads/collection_commands.h"
 
 namespace steward::sim {
 
@@ -34,6 +35,7 @@ class CollectionUsers {
   bool are_done() const;
   void pause(Writer& writer);
   void act(Writer& writer);
+  void send_in_turn(Writer& writer, const Transactions& transactions);
   void begin(Writer& writer);
   void update(Writer& writer);
   void query(Writer& writer);
