@@ -36,6 +36,24 @@ class SharedKey(CrowdCase):
         self.assertLess(self.unread_bytes(), len(value))
 
 
+class NewEpoch(CrowdCase):
+    def test_gateways_learn_of_it_without_a_second_connection(self):
+        ports = {name: self.cluster.add_gateway(name)[0] for name in ("a", "b", "c", "d")}
+
+        def count_after_writes():
+            for port in ports.values():
+                wait_for("the gateway listens", lambda: self.listens(port))
+                with Redis("127.0.0.1", port, timeout_s=PATIENCE_S) as redis:
+                    redis.command("INCR", "n")
+            return self.counters("net.clients")[0]
+
+        before = count_after_writes()
+        self.cluster.run_as("operator", "cluster set", "timeouts.view_change=3s",
+                            timeout_s=PATIENCE_S)
+        wait_for("all follow", lambda: all("in epoch 1" in self.cluster.log_of(one) for one in ports))
+        self.assertLess(count_after_writes(), before + len(ports))
+
+
 class FewFiles(CrowdCase):
     clients = ("other",)
     FILES = 128

@@ -6,6 +6,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <map>
+#include <memory>
 #include <numeric>
 #include <random>
 #include <set>
@@ -301,6 +302,11 @@ void ClusterBackend::Impl::on_frame(ServerIndex server, const Bytes& frame) {
     ++malformed_;
     return;
   }
+  if (message.has_epoch_reply()) {  // A new epoch closes the channel, which its callback must not.
+    return boost::asio::post(context_, [this, frame, alive = std::weak_ptr(watch_timer_)] {
+      if (!alive.expired()) on_epoch_answer(frame);
+    });
+  }
   ask(watch_.on_message(servers_[server], message));
   if (watch_.is_behind(servers_[server])) {
     held_.erase(server);
@@ -342,9 +348,14 @@ void ClusterBackend::Impl::watch_later() {
       });
 }
 
+// If every client opened a second connection in each new epoch, they could use up a server's room.
 void ClusterBackend::Impl::ask(const std::vector<epochs::Member>& members) {
   for (const epochs::Member& member : members) {
-    asker_.ask(member.key, member.address, watch_.question().SerializeAsString());
+    const auto question = std::make_shared<const Bytes>(watch_.question().SerializeAsString());
+    const auto index = std::ranges::find(servers_, member.id) - servers_.begin();
+    const auto channel = channels_.find(static_cast<ServerIndex>(index));
+    if (channel != channels_.end() && channel->second->send(question)) continue;
+    asker_.ask(member.key, member.address, *question);
   }
 }
 
