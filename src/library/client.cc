@@ -106,7 +106,7 @@ class Client::Impl {
     return future.get();
   }
 
-  void ask(bool update, Bytes payload, Done<Bytes> done) {
+  void ask(gateway::Packer::Kind kind, Bytes payload, Done<Bytes> done) {
     if (payload.size() > gateway::kMaxRequestCost) {
       return done(Error{ErrorCode::kTooLarge, "a request has at most 1,984 KiB"});
     }
@@ -117,8 +117,8 @@ class Client::Impl {
       --open_;
     };
     if (payload.size() > kMostPackedBytes)
-      return packer_->send_alone(update, std::move(payload), std::move(answered));
-    packer_->add({.update = update}, std::move(payload), std::move(answered));
+      return packer_->send_alone(kind, std::move(payload), std::move(answered));
+    packer_->add(kind, std::move(payload), std::move(answered));
   }
 
   void command(std::vector<Bytes> words, Done<CommandReply> done) {
@@ -157,7 +157,11 @@ class Client::Impl {
   }
 
   void send(const std::shared_ptr<PendingCommand>& pending, kv::Exchange::Attempt next) {
-    ask(next.update, std::move(next.payload), [this, pending](const Result<Bytes>& result) {
+    // A script that may only read is ordered too, but must not displace the results of writes.
+    const bool only_reads = pending->exchange.spec_of(0).flags.has(kv::Flag::kReadOnly);
+    const gateway::Packer::Kind kind{.update = next.update,
+                                     .is_ordered_read = next.update && only_reads};
+    ask(kind, std::move(next.payload), [this, pending](const Result<Bytes>& result) {
       result ? take(pending, *result) : pending->done(result.error());
     });
   }
@@ -214,13 +218,13 @@ Client::~Client() = default;
 
 void Client::submit(Bytes payload, Done<Bytes> done) {
   impl_->post([payload = std::move(payload), done = std::move(done)](Impl& impl) mutable {
-    impl.ask(true, std::move(payload), std::move(done));
+    impl.ask({.update = true}, std::move(payload), std::move(done));
   });
 }
 
 void Client::query(Bytes payload, Done<Bytes> done) {
   impl_->post([payload = std::move(payload), done = std::move(done)](Impl& impl) mutable {
-    impl.ask(false, std::move(payload), std::move(done));
+    impl.ask({.update = false}, std::move(payload), std::move(done));
   });
 }
 

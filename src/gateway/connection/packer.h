@@ -37,9 +37,6 @@ class Packer : public std::enable_shared_from_this<Packer> {
   // `done` is called as the backend would.
   void add(Kind kind, Bytes payload, connect::Backend::Callback done);
   void send_alone(Kind kind, Bytes payload, connect::Backend::Callback done);
-  void send_alone(bool update, Bytes payload, connect::Backend::Callback done) {
-    send_alone(Kind{.update = update}, std::move(payload), std::move(done));
-  }
 
  private:
   struct Part {
