@@ -96,6 +96,7 @@ cluster_test(start_wait ci)
 cluster_test(steward ci ALONE)
 cluster_test(surroundings ci)
 cluster_test(users ci)
+cluster_test(wrong_file ci)
 
 cluster_test(alert_rules soak)
 cluster_test(alerts soak)

@@ -10,6 +10,7 @@
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
 #include "server/step/timer_owners.h"
+#include "server/step/unusable_snapshot.h"
 #include "wire/limits.h"
 #include "wire/sessions.h"
 #include "wire/status_counters.h"
@@ -36,6 +37,20 @@ bool proposes_renewal_step(const hierarchy::Message& message, const crypto::KeyD
   return std::ranges::any_of(message.round, [&is_step](const wire::BatchPtr& batch) {
     return std::ranges::any_of(batch->items, is_step);
   });
+}
+
+// Correct servers of this site have signed `certified`, so a server with another digest is wrong.
+// It would never fetch their state, because it keeps up with the order whatever its state is.
+void require_same_state(const step::Checkpoints& own,
+                        const wire::hierarchy::SiteCheckpoint& certified) {
+  const auto newest = own.newest();
+  if (!newest || newest->first != certified.sequence()) return;
+  if (newest->second.view() == certified.digest()) return;
+  throw step::UnusableSnapshot{bad_input(
+      "this server's state differs from the one that its site has certified. Its cluster file or "
+      "its service may differ from its peers'; its log names the settings that differ. Correct "
+      "them, and start it with an empty data directory: see "
+      "docs/recovery.md#a-server-has-lost-its-disk")};
 }
 
 }  // namespace
@@ -167,6 +182,9 @@ void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordRe
   const Sequence checkpoint = message.body.site_checkpoint().sequence();
   const bool is_reached = message.body.has_site_checkpoint() && checkpoint <= progress().aru;
   if (is_reached && !state_.checkpoints.can_give(checkpoint)) return;
+  if (is_reached && message.site == epoch_.self.site && checkpoint > progress().stable) {
+    require_same_state(state_.checkpoints, message.body.site_checkpoint());
+  }
   if (checkpoint > progress().aru && catch_up_.suffices()) return;
   catch_up_.on_site_message(from, *in.word);
   executor_.step(hierarchy::Heard{from, in.word});
