@@ -110,6 +110,7 @@ enum class Feature : std::uint8_t {
   kPinnedScripts,
   kExplicitRules,
   kFaithfulTitles,
+  kRequestedViewProof,
   kCount,
 };
 
@@ -289,6 +290,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kExplicitRules, 10, "A rule that limits a client key or `default` is never deleted."},
     {Feature::kFaithfulTitles, 10,
      "The title of an update in the graph keeps its key's bytes, and shows what it leaves out."},
+    {Feature::kRequestedViewProof, 10,
+     "A site that has fetched the state asks at once for the proof of a view that it has missed."},
 }};
 
 // New clusters begin with these rules.

@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "protocol/site/counters.h"
+#include "protocol/site/wide_status.h"
 
 namespace steward::site {
 namespace {
@@ -360,9 +361,19 @@ void Backlog::ask_next_site(View view) {
   ask(view);
 }
 
+// The site has dropped every proof of a view during its fetch, and under PBFT it cannot vote
+// without one. The next question of the timer may be as far away as a whole answer takes on a slow
+// link.
+void Backlog::ask_for_view(View installed) {
+  if (!config_.quorums().byzantine || installed >= page_.view()) return;
+  if (!application_.rules().has(Feature::kRequestedViewProof)) return;
+  probe<"site asks for the proof of a view that it dropped during its fetch">();
+  ask(installed, /*has_missed=*/true);
+}
+
 // The site claims to have all open proposals, because it has no use for them. The checkpoint that
 // it names is not stable here, but it keeps the others from showing older ones.
-void Backlog::ask(View view) {
+void Backlog::ask(View view, bool has_missed) {
   has_asked_ = true;
   if (page_.asked_for() != page_.next()) page_.clear_lacking();
   if (application_.rules().has(Feature::kDiscardedBatches)) page_.set_asked_for(page_.next());
@@ -373,7 +384,8 @@ void Backlog::ask(View view) {
   status.set_committed(followed());
   status.set_stable(followed() - followed() % config_.ordering.wide_checkpoint_interval);
   status.set_proposed(~std::uint64_t{0});
-  links_.send(page_.asked(), wire::LEAF_MESSAGE, body.SerializeAsString());
+  status.set_has_missed(has_missed);
+  links_.send(page_.asked(), wire::LEAF_MESSAGE, encode_for_sites(body));
 }
 
 // --- replaying

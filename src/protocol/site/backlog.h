@@ -67,6 +67,9 @@ class Backlog {
   // Returns a later checkpoint if nobody gives the next batch. This is for kBacklogTimer. A core
   // that can take the proof of a later view names its own.
   std::optional<agreement::FetchSnapshot> on_timer(std::optional<View> core_view = std::nullopt);
+  // The site has its state, and `installed` is the core's view. This asks for the proof of a later
+  // view in which the backlog has seen a batch committed.
+  void ask_for_view(View installed);
   // Gives the core some more batches than have arrived since the last call. It ends the backlog if
   // none is left and the other sites are near, or if it cannot go on.
   // `view` is the last that the core has installed. The batches after `last` have to wait.
@@ -106,7 +109,7 @@ class Backlog {
   bool needs_answers() const;
   bool may_end(View view) const;
   void ask_next_site(View view);
-  void ask(View view);
+  void ask(View view, bool has_missed = false);
 
   const ClusterConfig& config_;
   const SiteId self_;

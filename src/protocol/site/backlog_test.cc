@@ -13,6 +13,7 @@
 
 #include "protocol/site/counters.h"
 #include "protocol/site/testing/backlog_case.h"
+#include "protocol/site/wide_status.h"
 
 namespace steward::site {
 namespace {
@@ -156,6 +157,19 @@ TEST_P(PaxosBacklog, LeavesTheCoreInTheViewOfItsLastBatch) {
   vote(0, kFirst, 1);
   expect_to_execute_up_to(kFirst);
   EXPECT_EQ(wide_->progress().installed, 1U);
+}
+
+TEST_P(PbftBacklog, AsksForTheProofOfALaterViewAsSoonAsItHasTheState) {
+  propose(1, kFirst, 1);
+  for (const SiteId site : {0U, 1U, 2U}) vote(site, kFirst, 1);
+  finish_batch();
+  (void)take_questions();
+  install();
+  ASSERT_EQ(sent_.size(), 1U);
+  const wire::Status& question = sent_[0].second.status();
+  EXPECT_EQ(question.view(), 0U);
+  EXPECT_EQ(question.committed(), kFirst);
+  EXPECT_EQ(question.view_changes(), kStatusHasMissed);
 }
 
 TEST_P(PaxosBacklog, AsksOneSiteAfterTheOtherWhileNoBatchComes) {

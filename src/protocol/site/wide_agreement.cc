@@ -549,6 +549,7 @@ bool WideAgreement::on_state_vote(SiteVote vote, LmOutputs& out) {
     wanted_.on_installed();
     if (n > 0) step(agreement::SnapshotInstalled{certificate}, out);
   }
+  backlog_.ask_for_view(progress().installed);
   return has_rested;
 }
 
