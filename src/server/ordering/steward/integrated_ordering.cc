@@ -40,9 +40,11 @@ bool proposes_renewal_step(const hierarchy::Message& message, const crypto::KeyD
 }
 
 // Correct servers of this site have signed `certified`, so a server with another digest is wrong.
-// It would never fetch their state, because it keeps up with the order whatever its state is.
+// It would never fetch their state, because it keeps up with the order whatever its state is. Under
+// older rules, the digests of correct servers can differ.
 void require_same_state(const step::Checkpoints& own,
-                        const wire::hierarchy::SiteCheckpoint& certified) {
+                        const wire::hierarchy::SiteCheckpoint& certified, Rules rules) {
+  if (!rules.has(Feature::kComparedCheckpoints)) return;
   const auto newest = own.newest();
   if (!newest || newest->first != certified.sequence()) return;
   if (newest->second.view() == certified.digest()) return;
@@ -183,7 +185,7 @@ void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordRe
   const bool is_reached = message.body.has_site_checkpoint() && checkpoint <= progress().aru;
   if (is_reached && !state_.checkpoints.can_give(checkpoint)) return;
   if (is_reached && message.site == epoch_.self.site && checkpoint > progress().stable) {
-    require_same_state(state_.checkpoints, message.body.site_checkpoint());
+    require_same_state(state_.checkpoints, message.body.site_checkpoint(), state_.order.rules());
   }
   if (checkpoint > progress().aru && catch_up_.suffices()) return;
   catch_up_.on_site_message(from, *in.word);
