@@ -146,6 +146,8 @@ void DiskFaults::apply(const LoseDisk& fault) {
   if (!tolerates_loss_of(fault.server)) return;
   lost_.insert(fault.server);
   const Disk::Image before = victim.disk().image();
+  // A copy can undo damage although its image is the same, and the checker has to learn that.
+  const bool was_damaged = victim.disk().damaged();
   const char* what = nullptr;
   std::uint32_t* count = nullptr;
   switch (fault.how) {
@@ -165,7 +167,7 @@ void DiskFaults::apply(const LoseDisk& fault) {
       count = &lost_disks_.rolled_back;
       break;
   }
-  if (!victim.disk().damaged() && victim.disk().image() == before) return;
+  if (!was_damaged && !victim.disk().damaged() && victim.disk().image() == before) return;
   ++*count;
   draw_loss_of_chain_file(victim);
   if (fault.how == LoseDisk::How::kRolledBack) {
