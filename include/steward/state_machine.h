@@ -62,8 +62,8 @@ class StateMachine {
   virtual void set_rules(std::uint32_t /*rules*/) {}
 
   // Executes one update. Never fails: a malformed payload gets a result that says so. The result
-  // is at most 8 MiB. A read on which servers do not agree comes here, too, and so does an empty
-  // payload while rules are raised: the payload has to say that nothing is to change.
+  // is at most 8 MiB. A read on which servers do not agree comes here, too, and an empty payload
+  // may: the payload has to say that nothing is to change.
   virtual Bytes apply(BytesView payload) = 0;
 
   // What servers call; most services do not care whose update it is.
@@ -117,46 +117,5 @@ class StateMachine {
 
 // Makes one in its first state, each time that it is called.
 using NewStateMachine = std::function<std::unique_ptr<StateMachine>()>;
-
-// Which records a request touches, each named by a number that no two records are likely to share.
-struct Footprint {
-  std::vector<std::uint64_t> reads;  // its answer, or what it writes, depends on them
-  bool reads_all = false;            // on which records there are
-  std::vector<std::uint64_t> writes;
-  std::vector<std::uint64_t> deletes;  // of these, those that are not there afterwards
-  bool writes_all = false;
-  bool makes_or_deletes = false;             // it may change which records there are
-  std::vector<std::uint64_t> tells_of = {};  // its answer depends on them, and nothing it writes
-};
-
-// An update without the parts that were refused, and the result that it would have had.
-struct AcceptedPart {
-  Bytes payload;
-  Bytes result;
-};
-
-// This class remains for compatibility. The Accountability Graph follows only the built-in store.
-class TraceableService : public StateMachine {
- public:
-  // At least what apply() or query() of this payload touch.
-  virtual Footprint footprint(BytesView payload) const = 0;
-
-  // What is to be remembered of an update that had this result; nullopt: all of it. It is executed
-  // again by a clone that was told neither rules nor a limit.
-  virtual std::optional<AcceptedPart> accepted(BytesView /*payload*/, BytesView /*result*/) const {
-    return std::nullopt;
-  }
-
-  // For such a clone when it becomes the live service.
-  virtual void set_memory_limit(std::uint64_t /*bytes*/) {}
-
-  // A few words for people.
-  virtual Bytes describe(BytesView payload) const = 0;
-
-  virtual std::unique_ptr<TraceableService> clone() const = 0;
-
-  // The next collect() gives every page that there may be, those without content included.
-  virtual void mark_all_changed() = 0;
-};
 
 }  // namespace steward

@@ -1,9 +1,9 @@
 // The table of named features, and the only place that compares rules numbers (cluster versions).
 //
-// What an ordered update does to the replicated state may change between releases. Servers that
-// restart execute their logs again and stop at different positions, so such a change must apply
-// from one ordered position on: where an operator raises the rules number. Code asks for a feature
-// by name. A release adds at most one number. See docs/protocols/epochs.md#cluster-versions.
+// What an ordered update does to the replicated state may change between releases. A release serves
+// only its own cluster version, but its servers execute the logs of earlier releases again, and
+// must reproduce their results. Code that replays therefore asks for a feature by name. A release
+// adds at most one number. See docs/protocols/epochs.md#cluster-versions.
 #pragma once
 
 #include <array>
@@ -111,6 +111,7 @@ enum class Feature : std::uint8_t {
   kExplicitRules,
   kFaithfulTitles,
   kRequestedViewProof,
+  kPlainStatus,
   kCount,
 };
 
@@ -292,10 +293,15 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "The title of an update in the graph keeps its key's bytes, and shows what it leaves out."},
     {Feature::kRequestedViewProof, 10,
      "A site that has fetched the state asks at once for the proof of a view that it has missed."},
+    {Feature::kPlainStatus, 10, "A Status between sites has each of its values in its own field."},
 }};
 
-// New clusters begin with these rules.
+// New clusters begin with these rules, and servers serve clients under no others.
 inline constexpr std::uint32_t kNewestRules = kFeatures.back().since;
+
+// Every version has this feature. Only tests set it, to show that a recorded log needs the
+// feature's gate (common/testing/forced_feature.h).
+inline constinit Feature feature_forced_by_test = Feature::kCount;
 
 // A rules number. It has no comparison operators, so that behaviour is chosen by `has` alone.
 class Rules {
@@ -308,7 +314,9 @@ class Rules {
     return Rules(kFeatures.at(static_cast<std::size_t>(feature)).since);
   }
 
-  constexpr bool has(Feature feature) const { return includes(first_with(feature)); }
+  bool has(Feature feature) const {
+    return includes(first_with(feature)) || feature == feature_forced_by_test;
+  }
 
   // These three serve the code that raises, stores and loads the number.
   constexpr bool is_known() const { return newest().includes(*this); }

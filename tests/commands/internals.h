@@ -81,7 +81,7 @@ inline std::string footprint_of(const Store& store, const Bytes& client, const B
 // What it learns afterwards.
 inline std::string history_of(const Store& store, const Bytes& payload, const Bytes& result) {
   const auto [kept, replies] =
-      store.accepted(kv::ParsedRequest(payload), result).value_or(AcceptedPart{"all", ""});
+      store.accepted(kv::ParsedRequest(payload), result).value_or(audit::AcceptedPart{"all", ""});
   return kv::title_of(payload, store.rules()) + in_words(store.touched_by_scripts()) + kept +
          replies;
 }

@@ -17,14 +17,17 @@ foreach(release bd0ce17 0e40f3d 201b8b6 8f00321 fb8c4bc)
   foreach(kind composed steward accountability)
     fixture_test(data StoredData ${release} ${kind})
   endforeach()
+endforeach()
 
+foreach(release 8f00321 fb8c4bc)
   add_executable(program_${release} program_${release}.cc)
   target_link_libraries(program_${release} PRIVATE steward_options steward::client Threads::Threads)
   # A struct may have grown at its end since the program was written.
   target_compile_options(program_${release} PRIVATE -Wno-missing-field-initializers)
   steward_cold(program_${release})
+  add_test(NAME releases.program_${release} COMMAND program_${release})
+  set_tests_properties(releases.program_${release} PROPERTIES LABELS quick TIMEOUT 300)
 endforeach()
-target_link_libraries(program_0e40f3d PRIVATE steward::server steward::sim)
 
 foreach(release 201b8b6 8f00321 fb8c4bc)
   fixture_test(data StoredData ${release} epochs)
@@ -35,18 +38,6 @@ fixture_test(files SavedFiles fb8c4bc accountability)
 # The quick tier opens the data of the first release and of the last.
 set_tests_properties(releases.data_bd0ce17_accountability releases.data_fb8c4bc_accountability
   PROPERTIES LABELS quick)
-
-add_test(NAME releases.program_bd0ce17 COMMAND program_bd0ce17)
-add_test(NAME releases.program_201b8b6 COMMAND program_201b8b6)
-add_test(NAME releases.program_8f00321 COMMAND program_8f00321)
-add_test(NAME releases.program_fb8c4bc COMMAND program_fb8c4bc)
-add_test(NAME releases.program_0e40f3d
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/program_0e40f3d_test.py -v)
-set_tests_properties(releases.program_bd0ce17 releases.program_0e40f3d releases.program_201b8b6
-  releases.program_8f00321 releases.program_fb8c4bc PROPERTIES
-  LABELS quick
-  TIMEOUT 300
-  ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FROZEN_PROGRAM=$<TARGET_FILE:program_0e40f3d>")
 
 # Programs that were linked against an earlier release look for these files.
 add_test(NAME releases.library_names COMMAND ls

@@ -449,6 +449,8 @@ void WiredServer::on_timer(step::TimerName timer, UnixMs clock) {
       return ask_for_newer_snapshot();
     case Own::kQuarantine:
       return quarantine_.on_timer();
+    case Own::kRaise:
+      return;
     case Own::kSpace:
       const auto [local, wide] = ordering_->stable();
       return checkpoints_.on_timer(number, {local, wide}, maintenance_.repaired_bytes());

@@ -23,7 +23,8 @@ enum class ServerTimer {
   kRepair,
   kNewerSnapshot,
   kSpace,
-  kQuarantine
+  kQuarantine,
+  kRaise
 };
 
 // replica::Handover handles these for a server.
@@ -167,6 +168,7 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kQuarantine: return among<Own>(ServerTimer::kQuarantine, NodeTimer::kQuarantine);
     case kSpacing: return among<Own>(SharedTimer::kSpacing);
     case kSpareEvents: return among<Own>(ComposedTimer::kSpareEvents);
+    case kRaise: return among<Own>(ServerTimer::kRaise);
   }
   // clang-format on
   return std::nullopt;

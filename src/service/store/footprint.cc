@@ -307,8 +307,8 @@ BytesView first_piece(BytesView payload, std::size_t bytes) {
 // It is asked about the last update. A command that got an error, or no answer, has changed
 // nothing. Without these the others have more room for their replies, so they end as they did. Nor
 // has a search, which in another state could take any time.
-std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const RequestTrace& trace,
-                                          BytesView result) {
+std::optional<audit::AcceptedPart> accepted_part(const CheckedRequest& checked,
+                                                 const RequestTrace& trace, BytesView result) {
   const Request& request = checked.request;
   Response response;
   if (!response.ParseFromArray(result.data(), static_cast<int>(result.size()))) {
@@ -345,7 +345,7 @@ std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const R
     if (spec.rewrite_for_history != nullptr) spec.rewrite_for_history(command, trace);
     answered.add_values()->Swap(response.mutable_values(i));
   }
-  return AcceptedPart{done.SerializeAsString(), answered.SerializeAsString()};
+  return audit::AcceptedPart{done.SerializeAsString(), answered.SerializeAsString()};
 }
 
 Bytes title_of(BytesView payload, Rules rules) {

@@ -28,8 +28,8 @@ bool is_divisible(BytesView payload);
 BytesView first_piece(BytesView payload, std::size_t bytes);
 
 // The part that the history keeps, or nullopt if it keeps the request as it is.
-std::optional<AcceptedPart> accepted_part(const CheckedRequest& checked, const RequestTrace& trace,
-                                          BytesView result);
+std::optional<audit::AcceptedPart> accepted_part(const CheckedRequest& checked,
+                                                 const RequestTrace& trace, BytesView result);
 Bytes title_of(BytesView payload, Rules rules);
 
 }  // namespace steward::kv

@@ -225,7 +225,8 @@ audit::Touched KvStore::touched_by_scripts() const {
   return touched;
 }
 
-std::optional<AcceptedPart> KvStore::accepted(const ParsedRequest& parsed, BytesView result) const {
+std::optional<audit::AcceptedPart> KvStore::accepted(const ParsedRequest& parsed,
+                                                     BytesView result) const {
   return parsed.error() ? std::nullopt : accepted_part(parsed.checked(rules_), trace_, result);
 }
 

@@ -103,7 +103,7 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
                                      const ParsedRequest& parsed) const;
 
   // These three describe the last update.
-  std::optional<AcceptedPart> accepted(const ParsedRequest& parsed, BytesView result) const;
+  std::optional<audit::AcceptedPart> accepted(const ParsedRequest& parsed, BytesView result) const;
   audit::Touched touched_by_scripts() const;
   audit::Messages last_messages() const { return last_messages_; }
   void set_source(audit::Messages messages, BytesView source) {

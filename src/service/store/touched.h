@@ -32,15 +32,21 @@ struct MemberUse {
 };
 using MemberUses = std::map<Bytes, MemberUse, std::less<>>;  // by RecordId::key
 
-// The members have the meaning of those of steward::Footprint.
+// An update without the parts that were refused, and the result that it would have had.
+struct AcceptedPart {
+  Bytes payload;
+  Bytes result;
+};
+
+// The records that a request touches.
 struct Touched {
-  std::vector<RecordId> reads;
-  bool reads_all = false;
+  std::vector<RecordId> reads;  // Its answer, or what it writes, depends on them.
+  bool reads_all = false;       // It depends on which records there are.
   std::vector<RecordId> writes;
-  std::vector<RecordId> deletes;
+  std::vector<RecordId> deletes;  // These written records do not exist afterwards.
   bool writes_all = false;
-  bool makes_or_deletes = false;
-  std::vector<RecordId> tells_of;
+  bool makes_or_deletes = false;   // It may change which records there are.
+  std::vector<RecordId> tells_of;  // Its answer depends on them, but nothing that it writes.
   // These two say that only the execution shows the rest (execution_trace.h).
   bool may_delete_any = false;  // of the records that it writes
   bool runs_scripts = false;
