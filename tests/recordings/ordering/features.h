@@ -1,0 +1,43 @@
+// The features that decide a replay outside the execution of updates: in a site's logical machine,
+// in a cluster id, or in the quarantine of an old epoch. Each has a recording in this folder that
+// needs its gate.
+#pragma once
+
+#include <array>
+
+#include "common/features.h"
+
+namespace steward {
+
+inline constexpr std::array kFeaturesOfOrdering = {
+    Feature::kExpiredUpdatesDropped,
+    Feature::kCheckedComplaints,
+    Feature::kRulesInClusterId,
+    Feature::kRestartHandshake,
+    Feature::kShareEpochRecovery,
+    Feature::kFreshDealKeys,
+    Feature::kNameInClusterId,
+    Feature::kNoRepeatedLargeMessages,
+    Feature::kWideLogLimit,
+    Feature::kRequestedWideCheckpoint,
+    Feature::kBoundedSiteOutput,
+    Feature::kShareRecovery,
+    Feature::kBoundedOvertaking,
+    Feature::kPace,
+    Feature::kBacklog,
+    Feature::kEpochRecovery,
+    Feature::kLargerProposals,
+    Feature::kPostponedRepeats,
+    Feature::kJointViewChanges,
+    Feature::kEndingBackOffs,
+    Feature::kChangeEndsRenewal,
+    Feature::kDiscardedBatches,
+    Feature::kAttestedCopies,
+    Feature::kMovableLead,
+    Feature::kPostponedBatches,
+    Feature::kSilentSources,
+    Feature::kRequestedViewProof,
+    Feature::kPlainStatus,
+};
+
+}  // namespace steward
