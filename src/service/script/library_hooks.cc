@@ -10,8 +10,9 @@
 namespace steward::script::hooks {
 namespace {
 
-static_assert(Rules::first_with(Feature::kScriptLibraries).has(Feature::kCountedScriptWork) &&
-              Rules::first_with(Feature::kScriptLibraries).has(Feature::kExactScriptNumbers));
+constexpr Rules kFirstWithLibraries = Rules::first_with(Feature::kScriptLibraries);
+static_assert(kFirstWithLibraries.includes(Rules::first_with(Feature::kCountedScriptWork)) &&
+              kFirstWithLibraries.includes(Rules::first_with(Feature::kExactScriptNumbers)));
 
 bool is_digit_in_base(char byte, int base) {
   const int letter = (byte | ' ') - 'a';
