@@ -101,14 +101,6 @@ def man_name(page: Path, docs: Path) -> str:
     return "-".join(["steward", *(part for part in parts if part != "README")])
 
 
-def link_moved_pages(docs: Path, man7: Path) -> None:
-    """Repeats among the man pages the links that cmake/link_moved_pages.cmake has made."""
-    for old in filter(Path.is_symlink, docs.rglob("*.md")):
-        link = man7 / f"{man_name(old, docs)}.7.gz"
-        link.unlink(missing_ok=True)
-        link.symlink_to(f"{man_name(old.resolve(), docs)}.7.gz")
-
-
 def quoted(text: str) -> str:
     """For all three shells."""
     return "'" + text.replace("\\", "").replace("'", "'\\''") + "'"
@@ -155,7 +147,7 @@ def for_fish(verbs: list[Verb]) -> str:
 def main(prefix: Path) -> None:
     verbs = list(read_verbs(prefix / "bin/steward", ["steward"]))
     docs = (prefix / "share/doc/steward/docs").resolve()
-    pages = [path for path in sorted(docs.rglob("*.md")) if not path.is_symlink()]
+    pages = sorted(docs.rglob("*.md"))
     # The pages of a folder are too many for SEE ALSO.
     guides = [man_name(path, docs) for path in pages if path.parent == docs]
     files = {"bash-completion/completions/steward": for_bash(verbs),
@@ -171,7 +163,6 @@ def main(prefix: Path) -> None:
         path.parent.mkdir(parents=True, exist_ok=True)
         content = text.encode()
         path.write_bytes(gzip.compress(content, mtime=0) if path.suffix == ".gz" else content)
-    link_moved_pages(docs, prefix / "share/man/man7")
 
 
 if __name__ == "__main__":

@@ -10,8 +10,8 @@ foreach(name bytes check ids quorum result time)
   configure_file(../common/${name}.h ${public}/steward/common COPYONLY)
 endforeach()
 
-# Programs look for the libraries by this number, so it does not follow the release.
-set(soversion 0.1)
+# Each release has its own binary interface, so a program never loads the libraries of another.
+set(soversion ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 
 function(steward_shared name file)
   set(target steward_public_${name})

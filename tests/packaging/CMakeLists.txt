@@ -6,7 +6,8 @@ if(FROM_GIT)
   include(FetchContent)
   FetchContent_Declare(steward GIT_REPOSITORY ${FROM_GIT} GIT_TAG origin/HEAD OVERRIDE_FIND_PACKAGE)
 endif()
-find_package(steward 0.1 REQUIRED)
+# A project that was written for an earlier release must accept this one.
+find_package(steward 0.5 REQUIRED)
 
 add_executable(user user.cc)
 target_link_libraries(user PRIVATE steward::client)

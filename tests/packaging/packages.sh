@@ -18,9 +18,13 @@ zgrep ceremony /usr/share/man/man7/steward-keys.7.gz
 zgrep -i "common questions" /usr/share/man/man7/steward.7.gz
 # The manual links to these pages, so they must keep their names and stay uncompressed.
 ls /usr/share/doc/steward/{README,CHANGELOG,CONTRIBUTING,SECURITY,docs/README}.md
-# The names of earlier releases lead to the pages that have taken in their subjects.
-zgrep Prometheus /usr/share/man/man7/steward-monitoring.7.gz
-grep BLink /usr/share/doc/steward/docs/protocols/blink.md
+# A user's program and a user's package need the libraries of this release, and of no other.
+IFS=. read -r major minor _ < <(steward --version | cut -d' ' -f2)
+ldd packaged/user | grep -E "libsteward\.so\.$major\.$minor => (/usr)?/lib/"
+[[ $(echo /usr/lib/libsteward*.so.*) == \
+  "/usr/lib/libsteward-sim.so.$major.$minor /usr/lib/libsteward.so.$major.$minor" ]]
+dpkg-query --control-show steward shlibs |
+  grep -x "libsteward $major.$minor steward (>= .*), steward (<< $major.$((minor + 1))~)"
 
 steward init --site home=127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4
 steward install cluster/*.tar

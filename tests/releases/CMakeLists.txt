@@ -39,12 +39,6 @@ fixture_test(files SavedFiles fb8c4bc accountability)
 set_tests_properties(releases.data_bd0ce17_accountability releases.data_fb8c4bc_accountability
   PROPERTIES LABELS quick)
 
-# Programs that were linked against an earlier release look for these files.
-add_test(NAME releases.library_names COMMAND ls
-  $<TARGET_FILE_DIR:steward_public_client>/libsteward.so.0.1
-  $<TARGET_FILE_DIR:steward_public_sim>/libsteward-sim.so.0.1)
-set_tests_properties(releases.library_names PROPERTIES LABELS quick)
-
 # rolling_upgrade_test.py compiles this by itself, once for each version. The target gives
 # clang-tidy a command for the file.
 add_executable(releases_library_client EXCLUDE_FROM_ALL library_client.cc)

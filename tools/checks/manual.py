@@ -1,5 +1,4 @@
-"""Checks the manual: that links, anchors and the names of source files resolve, and
-that the pages of earlier releases still lead somewhere."""
+"""Checks the manual: that links, anchors and the names of source files resolve."""
 
 import functools
 import os
@@ -8,10 +7,8 @@ from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
-from checks.tree import ROOT, Problems, lines_of, run_or_die
+from checks.tree import ROOT, Problems, lines_of
 
-MOVED_PAGES = Path("packaging/moved_pages.txt")
-RELEASES = ("bd0ce17", "0e40f3d", "201b8b6", "8f00321", "fb8c4bc")
 LINK = re.compile(r"\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]:\s+(\S+)")
 # How comments, messages and help texts name a page.
 PAGE_NAMED = re.compile(r"(?<![\w/.-])docs/[\w/-]+\.md(?:#[\w-]+)?")
@@ -65,27 +62,7 @@ def check_page(page: Path, problems: Problems) -> None:
                 problems.add(page, number, f"names the file {name}, which does not exist")
 
 
-def check_moved_pages(problems: Problems) -> None:
-    docs = ROOT / "docs"
-    moved = set()
-    for number, line in enumerate(lines_of(MOVED_PAGES), 1):
-        if line.startswith("#"):
-            continue
-        old, _, new = line.partition(" ")
-        moved.add(docs / old)
-        if (docs / old).exists():
-            problems.add(MOVED_PAGES, number, f"a link would replace the page {old}: remove this row")
-        if not (docs / new).is_file():
-            problems.add(MOVED_PAGES, number, f"{old} has moved to '{new}', which does not exist")
-    released = {name for release in RELEASES for name in
-                run_or_die(["git", "ls-tree", "-r", "--name-only", release, "docs"]).splitlines()}
-    for name in sorted(released):
-        if name.endswith(".md") and not (ROOT / name).exists() and ROOT / name not in moved:
-            problems.add(MOVED_PAGES, 1, f"the released page {name} is gone: add a row for it")
-
-
 def check_manual(text_files: list[Path], problems: Problems) -> None:
-    check_moved_pages(problems)
     for path in text_files:
         if path.suffix == ".md":
             check_page(path, problems)
