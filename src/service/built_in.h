@@ -1,6 +1,5 @@
-// What a server asks of the key-value store beyond StateMachine, whose functions are frozen. The
-// store inherits from both. A user's service gets the defaults below, through built_in_of(). One
-// thread.
+// What a server asks of the key-value store beyond StateMachine. The store inherits from both. A
+// user's service gets the defaults below, through built_in_of(). One thread.
 #pragma once
 
 #include <cstddef>

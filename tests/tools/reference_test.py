@@ -67,12 +67,12 @@ class Reference(unittest.TestCase):
             self.assertIn("| `HOME` | See [`steward go`]", command_line.table_of_variables([verb], {}))
 
     def test_a_command_with_a_row_is_no_longer_refused(self):
-        text = {"introduction": "", "refused": "", "version_as": {}, "differences": {"b": "It differs."},
+        text = {"introduction": "", "refused": "", "differences": {"b": "It differs."},
                 "groups": {"g": {"title": "G", "redis": "a a|x b b|x b|y"}}}
-        row = {"group": "g", "version": 9, "summary": "Does it", "subcommands": "x"}
+        row = {"group": "g", "summary": "Does it", "subcommands": "x"}
         with mock.patch.object(sources, "prose", lambda _: text), with_tables(commands={"b": row}):
             page = "\n".join(commands.blocks())
-        self.assertIn("| `B X` | 9 | Does it | It differs. |", page)
+        self.assertIn("| `B X` | Does it | It differs. |", page)
         self.assertIn("| G | `A`, `B Y` |", page)
 
     def test_the_template_of_an_alert_is_expanded(self):

@@ -22,14 +22,13 @@ def forms_of(name: str, row: dict[str, Any]) -> list[str]:
 
 def blocks() -> Iterator[str]:
     text = sources.prose("commands")
-    groups, notes, versions = text["groups"], text["differences"], text["version_as"]
+    groups, notes = text["groups"], text["differences"]
     rows = {name: row for name, row in sources.tables()["commands"].items()
             if not row["summary"].startswith("Is refused")}
     supported = {form for name, row in rows.items() for form in [name, *forms_of(name, row)]}
     of_redis = {name for group in groups.values() for name in group["redis"].split()}
     noted = {name for key in notes for name in key.split()}
     sources.require_known("commands", "commands", noted, of_redis | rows.keys())
-    sources.require_known("commands", "commands", [*versions, *versions.values()], rows)
     sources.require_same("commands", "groups", groups, [*groups, *(row["group"] for row in rows.values())])
 
     if undescribed := [name for name, row in rows.items() if not row["summary"]]:
@@ -39,7 +38,6 @@ def blocks() -> Iterator[str]:
         differences = [] if name in of_redis else ["Redis 7.0 does not have it."]
         differences += [note for key, note in notes.items() if name in key.split()]
         return [names(map(spelled, forms_of(name, rows[name]))),
-                str(rows[versions.get(name, name)]["version"] or "any"),
                 from_plain(rows[name]["summary"]), " ".join(differences)]
 
     def refused(group: dict[str, str]) -> list[str]:
@@ -51,8 +49,7 @@ def blocks() -> Iterator[str]:
         if members := sorted(name for name, row in rows.items() if row["group"] == key):
             yield f"## {group['title']}"
             yield group.get("about", "")
-            yield table(["Command", "Cluster version", "What it does", "Differences from Redis"],
-                        map(cells, members))
+            yield table(["Command", "What it does", "Differences from Redis"], map(cells, members))
     yield "## Refused commands"
     yield text["refused"]
     yield table(["Group", "Refused commands", "What to use instead"],

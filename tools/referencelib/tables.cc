@@ -7,7 +7,6 @@
 
 #include "all_metrics.h"
 #include "cli/status/problem_kinds.h"
-#include "common/features.h"
 #include "common/samples.h"
 #include "gateway/commands/local_commands.h"
 #include "process/monitor/exposition.h"
@@ -16,10 +15,7 @@ namespace steward {
 namespace {
 
 nlohmann::json describe(const kv::CommandSpec& spec) {
-  return {{"group", spec.group},
-          {"version", spec.feature ? Rules::first_with(*spec.feature).number() : 0},
-          {"summary", spec.help.summary},
-          {"subcommands", spec.subcommands}};
+  return {{"group", spec.group}, {"summary", spec.help.summary}, {"subcommands", spec.subcommands}};
 }
 
 nlohmann::json all_tables() {
