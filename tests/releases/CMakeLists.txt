@@ -10,7 +10,7 @@ function(fixture_test name class release kind)
     TIMEOUT 300
     ENVIRONMENT "STEWARD=$<TARGET_FILE:steward>;FIXTURE=${release}-${kind}")
   set_property(TEST releases.${name}_${release}_${kind} APPEND PROPERTY
-    ENVIRONMENT "WATCHER=$<TARGET_FILE:program_8f00321>;SHOP=$<TARGET_FILE:program_fb8c4bc>")
+    ENVIRONMENT "WATCHER=$<TARGET_FILE:releases_watcher>;SHOP=$<TARGET_FILE:program_fb8c4bc>")
 endfunction()
 
 foreach(release bd0ce17 0e40f3d 201b8b6 8f00321 fb8c4bc)
@@ -19,15 +19,16 @@ foreach(release bd0ce17 0e40f3d 201b8b6 8f00321 fb8c4bc)
   endforeach()
 endforeach()
 
-foreach(release 8f00321 fb8c4bc)
-  add_executable(program_${release} program_${release}.cc)
-  target_link_libraries(program_${release} PRIVATE steward_options steward::client Threads::Threads)
-  # A struct may have grown at its end since the program was written.
-  target_compile_options(program_${release} PRIVATE -Wno-missing-field-initializers)
-  steward_cold(program_${release})
-  add_test(NAME releases.program_${release} COMMAND program_${release})
-  set_tests_properties(releases.program_${release} PROPERTIES LABELS quick TIMEOUT 300)
+add_executable(releases_watcher watcher.cc)
+add_executable(program_fb8c4bc program_fb8c4bc.cc)
+foreach(program releases_watcher program_fb8c4bc)
+  target_link_libraries(${program} PRIVATE steward_options steward::client Threads::Threads)
+  # Users' programs leave out the members of a struct that have defaults.
+  target_compile_options(${program} PRIVATE -Wno-missing-field-initializers)
+  steward_cold(${program})
 endforeach()
+add_test(NAME releases.program_fb8c4bc COMMAND program_fb8c4bc)
+set_tests_properties(releases.program_fb8c4bc PROPERTIES LABELS quick TIMEOUT 300)
 
 foreach(release 201b8b6 8f00321 fb8c4bc)
   fixture_test(data StoredData ${release} epochs)

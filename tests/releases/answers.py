@@ -120,7 +120,7 @@ def outcomes(cluster: ReleaseCluster, commands: list[tuple[str, ...]]) -> list[s
 
 
 def watch(cluster: ReleaseCluster, program: str, *position: str) -> list[str]:
-    """Runs program_8f00321.cc. It prints the position of a new watch, or the changes after one."""
+    """Runs watcher.cc. It prints the position of a new watch, or the changes after one."""
     return subprocess.check_output(
         [program, cluster.file, cluster.folder("client-operator"), WATCHED_PREFIX, *position],
         text=True, timeout=PATIENCE_S).splitlines()

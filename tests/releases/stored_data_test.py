@@ -7,7 +7,7 @@ backup as Redis commands and its saved rules.
   STEWARD=PROGRAM FIXTURE=201b8b6-epochs python3 stored_data_test.py Snapshot
   STEWARD=PROGRAM FIXTURE=fb8c4bc-accountability python3 stored_data_test.py SavedFiles
 
-For the data of 0.4 and later, WATCHER names program_8f00321, compiled against today's library.
+For the data of 0.4 and later, WATCHER names watcher.cc, compiled against today's library.
 SHOP names program_fb8c4bc, which then uses each raised cluster.
 """
 
