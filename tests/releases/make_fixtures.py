@@ -221,11 +221,15 @@ def incident(cluster: ReleaseCluster, name: str) -> list[str]:
     return keys
 
 
+def repair_an_incident(cluster: ReleaseCluster) -> None:
+    incident(cluster, "repaired")
+    cluster.graph("adopt", json.loads(cluster.graph("regenerate", "--json"))["digest"])
+
+
 def fill_account(cluster: ReleaseCluster, rules: int) -> list[str]:
     """An incident that is repaired, one that is not, and marks of the other kinds."""
     port, intruder = cluster.gateway_ports[0], free_ports(1)[0]
-    incident(cluster, "repaired")
-    cluster.graph("adopt", json.loads(cluster.graph("regenerate", "--json"))["digest"])
+    repair_an_incident(cluster)
     if rules >= 6:
         cluster.graph("mark", "restarted:gateway-amsterdam/repaired-lea")
         run(port, "repaired-lea", ("SET", "repaired:bill", 110))
@@ -247,6 +251,12 @@ def stable_checkpoints(cluster: ReleaseCluster) -> list[int]:
     cluster.wait_equal()
     return [one["local_stable"] for one in cluster.reports().values()
             if one.get("role") != "executor"]
+
+
+def pass_a_checkpoint(cluster: ReleaseCluster) -> None:
+    earlier = stable_checkpoints(cluster)
+    while any(now == then for now, then in zip(stable_checkpoints(cluster), earlier)):
+        run(cluster.gateway_ports[0], "clerk", *[("INCR", "padding")] * 8)
 
 
 def write_above_checkpoint(cluster: ReleaseCluster, write: Callable[[str], None]) -> None:
@@ -287,9 +297,7 @@ def write_state(cluster: ReleaseCluster, kind: str, record: Json, watcher: str) 
     if rules >= 8:
         # An adoption would end the watch, so this follows the account.
         record["watch_position"] = leave_followers(cluster, watcher)
-    earlier = stable_checkpoints(cluster)
-    while any(now == then for now, then in zip(stable_checkpoints(cluster), earlier)):
-        run(cluster.gateway_ports[0], "clerk", *[("INCR", "padding")] * 8)
+    pass_a_checkpoint(cluster)
     if rules >= 7:
         let_a_deadline_pass(cluster.gateway_ports[0])
         write_leases(cluster.gateway_ports[0], "later")
@@ -382,7 +390,7 @@ def make(steward: str, kind: str, archive: Path) -> None:
             cluster.wait_connected()
             cluster.start_gateways()
             watcher = "" if cluster.reports()[0, 0].get("rules", 0) < 8 else (
-                Installation.of_program(steward).compile("program_8f00321", directory))
+                Installation.of_program(steward).compile("watcher", directory))
             record = write_and_ask(cluster, kind, watcher)
             if record["rules"] >= 7 and kind in WITH_SNAPSHOT:
                 cluster.run_as("operator", "backup", "--snapshot", f"{directory}/snapshot")

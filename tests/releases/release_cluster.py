@@ -28,14 +28,14 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
     @classmethod
     def unpack(cls, steward: str, archive: Path, directory: Path) -> tuple["ReleaseCluster", Json]:
         """The cluster that pack() archived, not started, and its record. It gets free ports unless
-        it has a chain file, in which operators have signed the ports."""
+        operators have signed its ports, in a chain file or in a pending change."""
         with tarfile.open(archive) as tar:
             tar.extractall(directory)
         record = json.loads((directory / "record.json").read_text())
         cluster = cls(steward, directory, record["wide"], record["local"], record["sites"],
                       shaped=False)
         cluster.logs.mkdir()
-        if not cluster.file.with_suffix(".chain").exists():
+        if not cluster.file.with_suffix(".chain").exists() and "pending" not in record:
             cluster._move_to_free_ports()
         ports = re.findall(r"gateway_port = (\d+)", cluster.file.read_text())
         cluster.gateway_ports = [int(one) for one in ports]
@@ -110,6 +110,18 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
         self._signal(self._processes[client], how)
         return self._processes[client].wait(timeout=PATIENCE_S)
 
+    def stored_commands(self, site: int, server: int) -> bytes:
+        """What `steward backup --data` finds in the directory of a stopped server."""
+        copy = self.logs / "stored.resp"
+        self.run_as("operator", "backup", "--data", str(self.data(site, server)), "--out", str(copy),
+                    timeout_s=PATIENCE_S)
+        return Path(copy).read_bytes()
+
+    def holders(self) -> list[ServerId]:
+        """All servers but the trusted nodes, which hold no state."""
+        return [(site, server) for site in range(len(self.sites))
+                for server in range(self.servers_at(site)) if not self.is_trusted_node(site, server)]
+
     def reports(self) -> dict[ServerId, Json]:
         """What `steward status --json` says of each server that answers. Unlike status(), this
         expects no field that the first release lacked."""
@@ -135,7 +147,7 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
         def equal() -> Optional[dict[ServerId, Json]]:
             reports = {server: one for server, one in self.reports().items()
                        if not self.is_trusted_node(*server)}
-            holders = {one for one in self.live_servers() if not self.is_trusted_node(*one)}
+            holders = set(self.holders()) & set(self.live_servers())
             states.clear()
             for server, one in reports.items():
                 states[server] = (one["sequence"], one["state_digest"], one["updates_executed"],
