@@ -1,5 +1,6 @@
 # Tests of whole parts together; unit tests stand beside the code.
 add_subdirectory(commands)
+add_subdirectory(recordings)
 add_subdirectory(redis)
 add_subdirectory(scenarios)
 add_subdirectory(cluster)
