@@ -26,7 +26,7 @@ std::map<std::string, std::string> labels() {
       {"ready", "Check this host's processes"},     {"dashboard", "Serve a live web page"},
       {"cluster", "Change servers or settings"},    {"client", "Add or disable client keys"},
       {"gone", "Give up on a site or server"},      {"cut", "Simulate a partition"},
-      {"rules", "Raise the cluster version"},       {"maxmemory", "Limit the size of the data"},
+      {"rules", "Show the cluster version"},        {"maxmemory", "Limit the size of the data"},
       {"scripts", "Choose allowed Lua scripts"},    {"acl", "Set who may do what"},
       {"backup", "Save the cluster's data"},        {"restore", "Restore a snapshot"},
       {"verify", "Check a data directory"},         {"sim", "Simulate a cluster"},

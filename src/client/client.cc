@@ -128,7 +128,6 @@ void Client::sign_next(RequestId id, Request& request, Output& out) {
   update.set_timestamp(request.timestamp);
   update.set_payload(request.payload);
   update.set_packed(request.packed);
-  update.set_raise_rules(request.raise_rules);
   update.set_restores(request.restores);
   update.set_reconfigures(request.reconfigures);
   update.set_origin(options_.origin);

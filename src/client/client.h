@@ -112,12 +112,6 @@ class Client {
   void submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false) {
     begin_update({.token = token, .payload = std::move(payload), .packed = packed}, deadline, out);
   }
-  // An operator's: from there on the cluster follows these rules, or newer ones if it does already.
-  void raise_rules(std::uint32_t rules, Bytes epoch_id, Token token, Duration deadline,
-                   Output& out) {
-    begin_update({.token = token, .payload = std::move(epoch_id), .raise_rules = rules}, deadline,
-                 out);
-  }
   // An operator's: `step` is a RestoreStep.
   void restore(Bytes step, Token token, Duration deadline, Output& out) {
     begin_update({.token = token, .payload = std::move(step), .restores = true}, deadline, out);
@@ -190,7 +184,6 @@ class Client {
     Token token = 0;
     Bytes payload;
     bool packed = false;
-    std::uint32_t raise_rules = 0;
     bool restores = false;
     bool reconfigures = false;
     Answers answers =

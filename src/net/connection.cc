@@ -2,12 +2,14 @@
 
 #include <netinet/tcp.h>
 #include <openssl/bio.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 
+#include "common/features.h"
 #include "net/no_room.h"
 
 namespace steward::net {
@@ -25,6 +27,14 @@ std::string describe(const SocketError& error) {
     return "the other side closed the connection";
   }
   return error.message();
+}
+
+// The side that accepts finds no common protocol, and tells the other one with an alert.
+bool is_other_version(const SocketError& error) {
+  if (error.category() != asio::error::get_ssl_category()) return false;
+  const int reason = ERR_GET_REASON(static_cast<unsigned long>(error.value()));
+  return reason == SSL_R_NO_APPLICATION_PROTOCOL ||
+         reason == SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL;
 }
 
 std::string describe(const tcp::socket& socket) {
@@ -81,6 +91,11 @@ void Connection::on_handshake(const SocketError& error) {
   if (closed_) return;
   if (error && SSL_get_verify_result(stream_.native_handle()) != X509_V_OK) {
     return fail("the key of the other side is not one that belongs there");
+  }
+  if (is_other_version(error)) {
+    return fail("the other side runs a release with another cluster version than " +
+                std::to_string(kNewestRules) +
+                ": stop Steward on all machines, and install the same release on each");
   }
   if (error) return fail("no TLS handshake: " + describe(error));
   auto key = proven_key(stream_.native_handle());

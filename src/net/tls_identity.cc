@@ -5,11 +5,22 @@
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 
+#include <string>
+
+#include "common/features.h"
+
 namespace steward::net {
 namespace {
 
-constexpr BytesView kProtocol = "steward/1";
-constexpr BytesView kProtocolList = "\x09steward/1";  // as in the ALPN extension
+// A server of another cluster version would execute updates differently, so the name of the
+// protocol carries the version. Releases before 0.6 call theirs "steward/1".
+Bytes protocol_name() { return "steward/" + std::to_string(kNewestRules); }
+
+// This is the form of the ALPN extension.
+BytesView protocol_list() {
+  static const Bytes list = static_cast<char>(protocol_name().size()) + protocol_name();
+  return list;
+}
 
 template <auto free_function>
 struct Free {
@@ -81,8 +92,8 @@ int select_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
                     const unsigned char* in, unsigned int in_size, void*) {
   unsigned char* chosen = nullptr;
   const int found =
-      SSL_select_next_proto(&chosen, out_size, data(kProtocolList),
-                            static_cast<unsigned int>(kProtocolList.size()), in, in_size);
+      SSL_select_next_proto(&chosen, out_size, data(protocol_list()),
+                            static_cast<unsigned int>(protocol_list().size()), in, in_size);
   *out = chosen;
   return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
@@ -100,8 +111,8 @@ bool restrict_protocol(SSL_CTX* context) {
              1 &&
          SSL_CTX_set1_groups_list(context, "X25519") == 1 &&
          SSL_CTX_set1_sigalgs_list(context, "ed25519") == 1 &&
-         SSL_CTX_set_alpn_protos(context, data(kProtocolList),
-                                 static_cast<unsigned int>(kProtocolList.size())) == 0;
+         SSL_CTX_set_alpn_protos(context, data(protocol_list()),
+                                 static_cast<unsigned int>(protocol_list().size())) == 0;
 }
 
 }  // namespace
@@ -164,7 +175,7 @@ std::optional<Bytes> proven_key(const SSL* session) {
   unsigned int size = 0;
   SSL_get0_alpn_selected(session, &protocol, &size);
   if (protocol == nullptr ||
-      BytesView(reinterpret_cast<const char*>(protocol), size) != kProtocol) {
+      BytesView(reinterpret_cast<const char*>(protocol), size) != protocol_name()) {
     return std::nullopt;
   }
   const X509* certificate = SSL_get0_peer_certificate(session);

@@ -65,7 +65,7 @@ class TlsContext {
 };
 
 // After the handshake: the key that the peer has proven; nullopt when the peer did not agree to
-// speak our protocol (ALPN "steward/1").
+// speak our protocol (ALPN "steward/" and the cluster version).
 std::optional<Bytes> proven_key(const ssl_st* session);
 
 // After the handshake: which process it is, of those that hold the proven key; 1 where it does not

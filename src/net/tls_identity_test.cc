@@ -91,8 +91,8 @@ class StrangeClient : public ::testing::Test {
   ~StrangeClient() override { SSL_CTX_free(context_); }
 
   void speak_our_protocol() {
-    const unsigned char protocol[] = "\x09steward/1";
-    ASSERT_EQ(SSL_CTX_set_alpn_protos(context_, protocol, 10), 0);
+    const unsigned char protocol[] = "\x0asteward/10";
+    ASSERT_EQ(SSL_CTX_set_alpn_protos(context_, protocol, 11), 0);
   }
 
   std::shared_ptr<const TlsContext> server_ =
@@ -118,6 +118,16 @@ TEST_F(StrangeClient, WithAnotherProtocolIsRefused) {
   const unsigned char protocol[] = "\x08http/1.1";
   ASSERT_EQ(SSL_CTX_set_alpn_protos(context_, protocol, 9), 0);
   const Handshake handshake(SSL_new(context_), server_->new_session());
+  EXPECT_FALSE(handshake.client_done);
+  EXPECT_FALSE(handshake.server_done);
+}
+
+TEST_F(StrangeClient, OfRelease05IsRefusedThoughItsKeyIsKnown) {
+  const auto ours = context(TlsRole::kClient, kClientSeed, only(key_of(kServerSeed)));
+  SSL* session = ours->new_session();
+  const unsigned char protocol[] = "\x09steward/1";
+  ASSERT_EQ(SSL_set_alpn_protos(session, protocol, 10), 0);
+  const Handshake handshake(session, server_->new_session());
   EXPECT_FALSE(handshake.client_done);
   EXPECT_FALSE(handshake.server_done);
 }

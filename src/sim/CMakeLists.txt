@@ -13,7 +13,7 @@ steward_library(sim
     faults/lost_voter.cc workloads/grown_cluster.cc feature_pairs.cc faults/initial_damage.cc
     cluster/client_pool.cc cluster/cluster.cc attacks/corruption.cc faults/disk_faults.cc
     cluster/epoch_driver.cc faults/fault_injector.cc cluster/supervisor.cc
-    attacks/attacks_pace.cc checks/pace_bound.cc checks/convict_check.cc
+    attacks/attacks_pace.cc checks/pace_bound.cc checks/convict_check.cc checks/upgrade_check.cc
     attacks/attacks_quarantine.cc faults/lost_site.cc faults/restored_cluster.cc
     cluster/transport.cc attacks/body_attacks.cc workloads/bulk_writers.cc
     attacks/attacks_messages.cc checks/naive_rules.cc checks/naive_store.cc

@@ -63,7 +63,10 @@ class MechanismDraw {
     draw_leases();
     if (begins_with(Feature::kRestore) && chosen("the cluster starts from a snapshot", 8)) {
       run_.restorer = static_cast<SiteId>(random_.below(run_.config.sites.size()));
-      if (chosen("the cluster is used before the restore", 2)) run_.earlier_use = random_.fork();
+      if (begins_with(Feature::kRestoreIntoEmptyStore) &&
+          chosen("the cluster is used before the restore", 2)) {
+        run_.earlier_use = random_.fork();
+      }
     }
     draw_epoch_recovery();
     draw_checkpoint_ambush();
@@ -344,7 +347,8 @@ class MechanismDraw {
     run_.world.rules = (is_too_old ? Rules::first_with(Feature::kSessionOwners) : *older).number();
     run_.mechanisms.push_back("the first version is " + std::to_string(run_.world.rules));
     const Duration at = some_moment();
-    run_.episodes.push_back({at, at, false, RaiseRules{some_site()}});
+    run_.episodes.push_back({at, at, false, Upgrade{}});
+    if (options_.faults.storms) draw_troubled_upgrade(run_, options_, at);
   }
 
   void draw_outages() {

@@ -119,26 +119,5 @@ TEST(DrawRun, TheModelOfAccountabilityAgreesOnLeasesAndReservations) {
   EXPECT_GT(world->client_pool().lease_users().taken_after_expiry(), 0U);
 }
 
-TEST(DrawRun, ARaiseThatMeetsAPendingChangeIsRepeatedInTheNextEpoch) {
-  WorldOptions options;
-  options.rules = Rules::first_with(Feature::kReconfiguration).number();
-  const auto world = World::make(test_cluster(1, 3, LocalProtocol::kPaxos), options).value();
-  world->reconfigurer().change([](epochs::Draft& draft, const Reconfigurer::NewKey& new_key) {
-    draft.add_client("later", new_key(), wire::ROLE_CLIENT);
-  });
-  const auto is_pending = [&world] {
-    return world->machine({0, 0}).server().status().change_is_pending();
-  };
-  while (!is_pending() && world->now() < 10s) world->run_for(1ms);
-  world->inject(RaiseRules{0});
-  world->run_for(50ms);
-  ASSERT_TRUE(is_pending());
-  EXPECT_EQ(world->checker().rules().number(), options.rules);
-  world->run_for(10s);
-  EXPECT_EQ(world->chain().current().number, 1U);
-  EXPECT_EQ(world->checker().rules().number(), kNewestRules);
-  EXPECT_EQ(world->machine({0, 0}).server().status().rules(), kNewestRules);
-}
-
 }  // namespace
 }  // namespace steward::sim

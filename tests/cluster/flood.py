@@ -86,7 +86,7 @@ class Flood:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE
-        context.set_alpn_protocols(["steward/1"])
+        context.set_alpn_protocols(["steward/10"])
         context.load_cert_chain(certificate, key)
         return context
 

@@ -16,7 +16,7 @@ steward_test(scenarios
     convicts_test.cc pace_entry_test.cc
     pace_steward_test.cc
     shared_pull_test.cc late_return_test.cc
-    upgraded_change_test.cc
+    upgrade_test.cc
     pace_calm_test.cc pace_leader_test.cc pace_link_test.cc
     neglect_test.cc pace_window_test.cc postponed_batches_test.cc
     lost_chain_test.cc link_version_test.cc

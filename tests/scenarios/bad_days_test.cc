@@ -205,7 +205,7 @@ INSTANTIATE_TEST_SUITE_P(Composable, BadDayAtVersion8, testing::Values(WideProto
 
 TEST_P(BadDayAtVersion8, TheRaiseEndsTheLongTimeoutOfALink) {
   keep_away_for_long(2);
-  world_->clients(0).raise_rules(Rules::newest(), [](const Result<Bytes>&) {});
+  world_->inject(Upgrade{});
   EXPECT_LT(time_of_write_after_return_with_dead_peer(2), 15s);
 }
 

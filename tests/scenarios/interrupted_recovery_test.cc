@@ -97,7 +97,7 @@ TEST_P(RaiseDuringRecovery, DoesNotKeepItFromFinishing) {
   ASSERT_NO_FATAL_FAILURE(begin_recovery());
   ASSERT_TRUE(fetches());
   strike<Crash>(members_of(kSite));
-  world_->inject(RaiseRules{0});
+  world_->inject(Upgrade{});
   ASSERT_TRUE(within(30s, [this] { return world_->checker().rules().is(Rules::newest()); }));
   strike<Restart>(members_of(kSite));
   expect_to_finish();

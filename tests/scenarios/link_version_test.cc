@@ -18,7 +18,7 @@ class RaisedFromVersion7 : public Reconfiguration {
     start();
   }
   bool raises() {
-    world_->clients(0).raise_rules(Rules::newest(), [](const Result<Bytes>& /*result*/) {});
+    world_->inject(Upgrade{});
     return within(30s, [this] { return world_->checker().rules().is(Rules::newest()); });
   }
   std::uint32_t version() const { return world_->chain().current().keys->rules; }

@@ -391,7 +391,7 @@ class PaceFromVersion7 : public PaceCase {
   }
 
   void raise() {
-    world_->inject(RaiseRules{0});
+    world_->inject(Upgrade{});
     ASSERT_TRUE(run_until([this] { return status({0, 1}).has_pace(); }, 10s));
   }
 

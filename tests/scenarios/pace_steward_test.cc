@@ -194,7 +194,7 @@ TEST_F(StewardPace, RepresentativesFromBeforePaceAreReplacedForTheirAccepts) {
   while (views() != Views{views()[0], 1, 1} && world_->now() < 20s) world_->run_for(100ms);
   for (const SiteId site : {1U, 2U}) world_->inject(Pause{{site, 0}, false});
   world_->run_for(1s);
-  world_->inject(RaiseRules{0});
+  world_->inject(Upgrade{});
   world_->run_for(1s);
   ASSERT_TRUE(status({0, 1}).has_pace());
   const View leader = views()[0];

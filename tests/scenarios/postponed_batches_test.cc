@@ -80,7 +80,7 @@ TEST_F(PostponedBatches, BlameNobodyAtARaiseOrAChangeAndEndWithTheLoad) {
     options.rules = kVersionWithoutPostponement;
     begin(config, options);
     (void)take_probe_counts();
-    world_->inject(RaiseRules{0});
+    world_->inject(Upgrade{});
     run(6s);
     EXPECT_GT(take_probe_counts().at("leader spaces its proposals"), 0U);
     expect_calm();

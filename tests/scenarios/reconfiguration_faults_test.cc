@@ -117,28 +117,6 @@ TEST_F(ChangeMeetsFault, AServerThatWasReadmittedInALaterViewVotesInTheFirstView
   EXPECT_EQ(status({0, 0}).local_view(), 0U);
 }
 
-TEST_F(ChangeMeetsFault, ARaiseIsRefusedWhileAChangeIsPendingAndWhenItIsDelayedIntoTheNextEpoch) {
-  make(test_cluster(1, 4));
-  start();
-  const auto raise = [this] { world_->clients(0).raise_rules(Rules::newest(), keep_answer()); };
-  world_->inject(Crash{{0, 3}});
-  world_->reconfigurer().change(adding_client("later"));
-  ASSERT_TRUE(within(5s, [this] { return status({0, 0}).change_is_pending(); }));
-  raise();
-  EXPECT_EQ(answer(), "");
-  ASSERT_FALSE(reached("epoch ends"));
-
-  ASSERT_TRUE(ends());
-  ASSERT_EQ(world_->clients(0).epoch(), 0U);
-  raise();
-  EXPECT_EQ(answer(), "");
-  EXPECT_EQ(world_->clients(0).epoch(), 1U);
-  EXPECT_FALSE(reached("cluster version raised"));
-
-  raise();
-  EXPECT_EQ(answer(), std::to_string(kNewestRules));
-}
-
 TEST_F(ChangeMeetsFault, AServerThatAloneHasCommittedTheFinalBatchHelpsTheOthersToReachIt) {
   make(test_cluster(1, 4));
   start_without_users();
@@ -276,7 +254,7 @@ TEST_F(ChangeMeetsFault, AServerThatSleptThroughTheRaiseAndItsRemovalRetires) {
   start();
   const Machine& old = world_->machine({0, 3});
   world_->inject(Crash{{0, 3}});
-  world_->inject(RaiseRules{0});
+  world_->inject(Upgrade{});
   world_->reconfigurer().change(replacing({0, 3}));
   ASSERT_TRUE(enters({0, 0}, 1));
   world_->heal();

@@ -446,7 +446,7 @@ TEST_F(ChangeMeetsForgery, PartiesWhoseFirstFilesDifferAgreeOnEverythingAfterThe
   options.rules = Rules::oldest().number();
   make(test_cluster(1, 4), options);
   start();
-  world_->inject(RaiseRules{0});
+  world_->inject(Upgrade{});
   ASSERT_TRUE(changes(adding_client("later")));
 
   ClusterConfig config = world_->config();

@@ -45,7 +45,7 @@ class RecoveryCase : public testing::TestWithParam<NamedCluster> {
     return within(bound, [&] { return answers.size() >= before + 3; });
   }
   bool raises() {
-    world_->inject(RaiseRules{0});
+    world_->inject(Upgrade{});
     return within(30s, [this] { return Rules(status(2).rules()).has(Feature::kUntimedStart); });
   }
   bool waits_for(SiteId site, SiteId other) {

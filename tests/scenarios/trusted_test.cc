@@ -203,7 +203,7 @@ TEST_F(TrustedSite, AnExecutorThatLagsFollowsARaisedClusterVersion) {
   order_more(kWideInterval);
   world_->inject(Crash{{0, 4}});
   world_->inject(Pause{{0, 2}});
-  world_->inject(RaiseRules{0});
+  world_->inject(Upgrade{});
   order_more(20 * kWideInterval);
   world_->inject(Restart{{0, 4}});
   world_->inject(Crash{{0, 5}});

@@ -42,12 +42,6 @@ Result<Bytes> SiteClient::submit(Bytes update) {
   return wait();
 }
 
-Result<Bytes> SiteClient::raise_rules(std::uint32_t rules, Bytes epoch_id) {
-  backend_->raise_rules(rules, std::move(epoch_id),
-                        [this](auto answer) { answer_ = std::move(answer); });
-  return wait();
-}
-
 Result<Bytes> SiteClient::restore(Bytes step) {
   backend_->restore(std::move(step), [this](auto answer) { answer_ = std::move(answer); });
   return wait();

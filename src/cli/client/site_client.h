@@ -32,7 +32,6 @@ class SiteClient {
 
   // Each waits for the result, until the deadline at most.
   Result<Bytes> submit(Bytes update);
-  Result<Bytes> raise_rules(std::uint32_t rules, Bytes epoch_id);
   Result<Bytes> restore(Bytes step);
   Result<Bytes> reconfigure(Bytes step);
   // Never from an older state than what came before.

@@ -106,13 +106,6 @@ class ClusterBackend::Impl {
     perform(std::move(out));
   }
 
-  void raise_rules(std::uint32_t rules, Bytes epoch_id, Callback done) {
-    begin(updates_, std::move(done));
-    client::Output out;
-    client_.raise_rules(rules, std::move(epoch_id), last_token_, options_.deadline, out);
-    perform(std::move(out));
-  }
-
   void restore(Bytes step, Callback done) {
     begin(updates_, std::move(done));
     client::Output out;
@@ -579,9 +572,6 @@ void ClusterBackend::reconfigure(Bytes step, Callback done) {
   impl_->reconfigure(std::move(step), std::move(done));
 }
 
-void ClusterBackend::raise_rules(std::uint32_t rules, Bytes epoch_id, Callback done) {
-  impl_->raise_rules(rules, std::move(epoch_id), std::move(done));
-}
 std::vector<std::pair<std::string, std::string>> ClusterBackend::facts() const {
   return impl_->facts();
 }

@@ -58,7 +58,6 @@ class ClusterBackend : public Backend {
   bool takes_packs() override;
   bool is_wide() const override;
   std::optional<bool> keeps_graph() const override;
-  void raise_rules(std::uint32_t rules, Bytes epoch_id, Callback done);
   void restore(Bytes step, Callback done);
   void reconfigure(Bytes step, Callback done);
   std::vector<std::pair<std::string, std::string>> facts() const override;

@@ -1,8 +1,6 @@
 // What both architectures do with clients' updates in the same way.
 #pragma once
 
-#include <algorithm>
-#include <variant>
 #include <vector>
 
 #include "protocol/site/application.h"
@@ -16,16 +14,6 @@ inline constexpr Duration kGatherUpdatesFor = 2ms;
 
 inline site::UpdateKey key_of(const verify::CheckedUpdate& update) {
   return {update.client, update.session, update.timestamp};
-}
-
-// Below their cluster version, older programs may still run, and would refuse a batch that holds a
-// clock report or a step of a renewal. No correct server makes one then.
-inline bool forwards_too_early(const verify::Inbound& message, Rules rules) {
-  const auto* in = std::get_if<verify::ForwardedUpdates>(&message);
-  return in != nullptr && std::ranges::any_of(in->updates, [rules](const auto& update) {
-           return (update.reports_clock && !rules.has(Feature::kAgreedTime)) ||
-                  (update.renews && !rules.has(Feature::kRenewalInGlobalOrder));
-         });
 }
 
 // Sends encoded updates in as few messages as the limits allow. `overdue` tells a leader that it

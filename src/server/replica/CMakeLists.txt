@@ -2,7 +2,7 @@
 steward_library(admission
   SOURCES admission.cc epoch/epoch_exchange.cc epoch/epoch_store.cc epoch/outsider.cc
     epoch/question_routes.cc epoch/renumbering.cc epoch/start_conditions.cc heavy_keys.cc
-    epoch/quarantine.cc
+    epoch/quarantine.cc upgrade.cc
   DEPS steward_ordering steward_epochs HEADERS wire JOINED)
 steward_library(replica
   SOURCES clock_reporter.cc epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc
@@ -11,5 +11,5 @@ steward_library(replica
 steward_test(replica
   SOURCES admission_test.cc epoch/epoch_store_test.cc epoch/question_routes_test.cc
     coming_updates_test.cc heavy_keys_test.cc server_test.cc
-    epoch/quarantine_test.cc
+    epoch/quarantine_test.cc upgrade_test.cc
   DEPS steward_replica HEADERS wire JOINED)

@@ -18,18 +18,21 @@ constexpr UnixMs kIntervalMs = ClockReporter::kInterval / 1ms;
 
 ClockReporter::ClockReporter(const ordering::EpochConfig& epoch,
                              std::shared_ptr<const crypto::Signer> signer,
-                             const state::Execution& execution, step::Outbox& box)
+                             const state::Execution& execution, const Upgrade& upgrade,
+                             step::Outbox& box)
     : epoch_(epoch),
       key_(epoch.keys->sites.at(epoch.self.site).member(epoch.self.server)),
       signer_(std::move(signer)),
       execution_(execution),
+      upgrade_(upgrade),
       box_(box),
       timer_(step::TimerClass::kClock, box) {}
 
 // A reading far ahead of agreed time may be that of a wrong clock, which may be corrected any time.
 bool ClockReporter::may_have_work() const {
   const state::AgreedClock& agreed = execution_.clock();
-  return execution_.service().deadlines() != nullptr ||
+  return execution_.service().deadlines() != nullptr || owes_raise() ||
+         execution_.service().unmoved_bytes() > 0 ||
          agreed.reading_of(key_) > agreed.now() + kFarAheadMs;
 }
 
@@ -65,16 +68,22 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
   const bool is_relied_on = execution_.clock().relies_on(key_);
   const bool has_just_reported = since_report_ < kPatience;
   if (execution_.has_ended() || (has_just_reported && !is_relied_on)) return std::nullopt;
+  if (owes_raise()) return has_just_reported ? std::nullopt : std::optional(clock);
   // A wrong reading would count as a fault until the true time has caught up with it.
   if (!has_just_reported && own > std::max(clock, agreed) + kFarAheadMs) {
     probe<"reading of a corrected clock replaced">();
     return clock;
   }
+  // Each batch moves only some old data or expired keys away, and a report causes the next batch.
+  const bool causes_batches = is_relied_on || since_batch_ >= kPatience;
+  if (causes_batches && execution_.service().unmoved_bytes() > 0) {
+    probe<"clock reported to move old data to disk">();
+    return clock;
+  }
   if (execution_.service().deadlines() == nullptr) return std::nullopt;
   const BuiltInService& deadlines = *execution_.service().deadlines();
-  // Each batch removes only some of the expired keys, and a report causes the next batch.
   const bool has_backlog = deadlines.has_garbage() || deadlines.next_expiry(0) <= agreed;
-  if (has_backlog && (is_relied_on || since_batch_ >= kPatience)) {
+  if (has_backlog && causes_batches) {
     probe<"clock reported to remove expired keys">();
     return clock;
   }
@@ -110,8 +119,10 @@ std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
   reported_ = clock;
   since_report_ = 0ms;
   box_.count(state::counters::kClockReports);
+  wire::Update update = wire::clock_report(key_, session, timestamp, clock);
+  if (owes_raise()) update.set_raise_rules(kNewestRules);
   wire::SignedUpdate out;
-  out.set_update(wire::clock_report(key_, session, timestamp, clock).SerializeAsString());
+  out.set_update(update.SerializeAsString());
   out.set_signature(signer_->sign(wire::client_statement(epoch_.domain, out.update())));
   return verify::CheckedUpdate{.client = key_,
                                .session = session,

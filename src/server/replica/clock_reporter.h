@@ -1,5 +1,7 @@
 // Decides when this server reports its clock, so that agreed time passes the service's deadlines
-// (docs/protocols/time-and-scripts.md). It does nothing while there are none. Not thread-safe.
+// (docs/protocols/time-and-scripts.md). Reports also drive an upgrade: one that names this
+// program's cluster version raises it, and further ones cause the batches that move old data to
+// disk. It does nothing while there is no such work. Not thread-safe.
 #pragma once
 
 #include <array>
@@ -9,6 +11,7 @@
 
 #include "crypto/signature.h"
 #include "server/ordering/epoch_config.h"
+#include "server/replica/upgrade.h"
 #include "server/state/execution.h"
 #include "server/step/timer.h"
 #include "server/verify/inbound.h"
@@ -24,7 +27,7 @@ class ClockReporter {
 
   // All references outlive it. Without a signer it never reports.
   ClockReporter(const ordering::EpochConfig& epoch, std::shared_ptr<const crypto::Signer> signer,
-                const state::Execution& execution, step::Outbox& box);
+                const state::Execution& execution, const Upgrade& upgrade, step::Outbox& box);
 
   void finish_step();
   // TimerClass::kClock. Returns a report that the caller has to submit like a client's update.
@@ -37,6 +40,7 @@ class ClockReporter {
   // The clock reading from which on a report is of use, if there is one.
   std::optional<UnixMs> due_at(UnixMs clock) const;
   UnixMs lag_at(UnixMs clock) const;
+  bool owes_raise() const { return upgrade_.owes_raise(execution_.rules()); }
   bool may_have_work() const;
   std::uint64_t next_session() const;
   std::optional<verify::CheckedUpdate> report(UnixMs clock);
@@ -46,6 +50,7 @@ class ClockReporter {
   const Bytes& key_;
   const std::shared_ptr<const crypto::Signer> signer_;
   const state::Execution& execution_;
+  const Upgrade& upgrade_;
   step::Outbox& box_;
   step::Timer timer_;
   std::array<std::uint64_t, wire::kClockSessions> timestamps_{};  // last used in each session

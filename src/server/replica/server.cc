@@ -10,7 +10,7 @@
 #include "server/ordering/executor/executor_ordering.h"
 #include "server/ordering/operator_commands.h"
 #include "server/ordering/ordering.h"
-#include "server/ordering/updates.h"
+#include "server/replica/client_requests.h"
 #include "server/replica/clock_reporter.h"
 #include "server/replica/coming_updates.h"
 #include "server/replica/epoch/handover.h"
@@ -19,6 +19,7 @@
 #include "server/replica/epoch/quarantine.h"
 #include "server/replica/epoch/withheld_output.h"
 #include "server/replica/process_memory.h"
+#include "server/replica/upgrade.h"
 #include "server/state/backlog_records.h"
 #include "server/state/backup/snapshot_holder.h"
 #include "server/state/checkpoint_store.h"
@@ -96,6 +97,7 @@ class WiredServer final : public Server {
   const ordering::EpochConfig epoch_;
   const std::shared_ptr<ProcessMemory> memory_;
   step::Outbox box_;
+  Upgrade upgrade_;
   state::Snapshots snapshots_;
   state::RecordMaintenance maintenance_;
   state::Execution execution_;
@@ -124,18 +126,19 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
     : epoch_(take_epoch(options)),
       memory_(options.memory),
       box_(epoch_.self, epoch_.cluster.sites.at(epoch_.self.site).servers.size()),
+      upgrade_(epoch_, options.serves_old_version, box_),
       snapshots_(epoch_.cluster, epoch_.self, epoch_.nonce, options.records, box_),
       maintenance_(epoch_.cluster, epoch_.nonce, options.records, scrub_of(*memory_), snapshots_,
                    box_),
       execution_(std::move(options.state_machine), snapshots_.pages(), epoch_.keys, options.table,
                  crypto::Digest::from(chain.current().initial_state().digest()),
                  state::ClockQuorums::of(epoch_.cluster, *epoch_.keys)),
-      answers_(execution_, box_, chain.current().number),
+      answers_(execution_, box_, chain.current().number, upgrade_.oldest_served()),
       forks_(epoch_.cluster, box_),
       checkpoints_(epoch_.cluster, options.records, execution_, snapshots_, forks_, box_),
       transfer_(execution_, snapshots_, forks_),
       holder_(execution_, box_),
-      reporter_(epoch_, options.signer, execution_, box_),
+      reporter_(epoch_, options.signer, execution_, upgrade_, box_),
       exchange_(chain, chain.current().member(epoch_.self), std::move(options.signer), box_),
       handover_(epoch_, exchange_, execution_, snapshots_, box_),
       quarantine_(epoch_, exchange_, box_) {
@@ -153,6 +156,7 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
   auto stored = step::layout::load(store);
   if (!stored) return stored.error();
   if (!snapshots_.open(*stored)) return snapshot_mismatch();
+  upgrade_.open(store);
   transfer_.open(*stored);
   handover_.open(*stored);
   options.restored = quarantine_.open(*stored, options.restored, memory_);
@@ -235,6 +239,7 @@ Status WiredServer::replay_only() try {
 }
 
 step::Output WiredServer::start() try {
+  upgrade_.start();
   snapshots_.start();
   maintenance_.start();
   exchange_.start();
@@ -330,6 +335,7 @@ void WiredServer::on_server_message(const FromServer& input) {
     probe<"message of another epoch dropped">();
     return exchange_.on_other_epoch(from);
   }
+  if (!upgrade_.admits(from)) return;
   if (const auto* answer = std::get_if<wire::StateAnswer>(&*input.message)) {
     const ServerId source = snapshots_.routes().take(from, *answer);
     if (!maintenance_.on_answer(source, *answer)) on_fetched(transfer_.on_answer(source, *answer));
@@ -342,7 +348,6 @@ void WiredServer::on_server_message(const FromServer& input) {
   const ordering::Ordering* running = has_started_ ? ordering_.get() : nullptr;
   if (quarantine_.on_message(from, *input.message, running, execution_.has_ended())) return;
   if (!has_started_) return fetch_newer_snapshot(input);
-  if (ordering::forwards_too_early(*input.message, execution_.rules())) return;
   if (const auto* in = std::get_if<verify::Introduced>(&*input.message)) {
     const wire::Introduction& body = in->body;
     if (body.has_digest_question()) return forks_.on_question(from, body.digest_question());
@@ -354,14 +359,12 @@ void WiredServer::on_server_message(const FromServer& input) {
 
 void WiredServer::on_client_message(const FromClient& input) {
   const step::ConnectionId connection = input.connection;
-  const auto* query = std::get_if<wire::Query>(&*input.message);
-  const bool needs_state = !quarantine_.takes(*input.message) &&
-                           !std::holds_alternative<wire::StatusRequest>(*input.message) &&
-                           !std::holds_alternative<verify::EpochAsked>(*input.message) &&
-                           (query == nullptr || query->id() != wire::kEpochProbeId);
+  const bool needs_state =
+      !quarantine_.takes(*input.message) && !asks_for_status_or_epoch(*input.message);
   const bool is_backup = std::holds_alternative<wire::SnapshotRequest>(*input.message);
   if (is_backup) replay_in_quarantine();
   if (!has_started_ && needs_state && !(is_backup && withheld_)) return;
+  if (!upgrade_.serves(execution_.rules()) && needs_newest_version(*input.message)) return;
   const Overloaded take{[&](const verify::CheckedUpdate& in) { on_update(connection, in); },
                         [&](const wire::Query& in) { on_query(connection, in); },
                         [&](const wire::SnapshotRequest& in) {
@@ -449,8 +452,6 @@ void WiredServer::on_timer(step::TimerName timer, UnixMs clock) {
       return ask_for_newer_snapshot();
     case Own::kQuarantine:
       return quarantine_.on_timer();
-    case Own::kRaise:
-      return;
     case Own::kSpace:
       const auto [local, wide] = ordering_->stable();
       return checkpoints_.on_timer(number, {local, wide}, maintenance_.repaired_bytes());
@@ -545,10 +546,7 @@ wire::StatusReply WiredServer::status() {
   wire::StatusReply reply;
   reply.set_site(epoch_.self.site);
   reply.set_server(epoch_.self.server);
-  if (is_loaded_) {
-    execution_.add_status(reply);
-    reply.set_unmoved_bytes(execution_.service().unmoved_bytes());
-  }
+  if (is_loaded_) execution_.add_status(reply);
   wire::ClockStatus& clock = *reply.mutable_clock();  // The host adds its time of day.
   clock.set_agreed_ms(execution_.clock().now());
   clock.set_lag_ms(reporter_.lag_ms());

@@ -75,6 +75,8 @@ class Server {
     wire::SignedChange invitation = {};          // the pending change, for a server that it adds
     std::shared_ptr<ProcessMemory> memory = {};  // Null stands for that of a new process.
     bool hears_convicted = false;  // An operator has told this server to ignore nobody.
+    // Only tests and the simulator set this, to write the log of an older cluster version.
+    bool serves_old_version = false;
   };
 
   // The kind of server that the cluster's composition asks for, rebuilt from what its store holds

@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "common/features.h"
 #include "common/log.h"
 
 namespace steward::runtime {
@@ -17,27 +16,22 @@ std::uint64_t unix_second() { return static_cast<std::uint64_t>(std::time(nullpt
 }  // namespace
 
 OperatorRequests::OperatorRequests(const ClusterConfig& config,
-                                   const crypto::KeyDirectory& directory, storage::Store& store,
+                                   const crypto::KeyDirectory& directory,
                                    const StateMachine* service, std::string folder,
                                    storage::LossRecord* losses)
     : config_(config),
       directory_(directory),
-      store_(store),
       service_(service),
       folder_(std::move(folder)),
-      losses_(losses),
-      marked_rules_(store.required_rules()) {}
+      losses_(losses) {}
 
 bool OperatorRequests::handles(const wire::ClientMessage& request) const {
-  return (config_.topology.shape && request.has_cut_request()) || request.has_ready_request() ||
-         request.has_passages_request();
+  return (config_.topology.shape && request.has_cut_request()) || request.has_passages_request();
 }
 
 Status OperatorRequests::check_sender(const Bytes& key, const wire::ClientMessage& request) const {
   if (directory_.is_operator(key)) return {};
-  const std::string what = request.has_cut_request()     ? "a cut"
-                           : request.has_ready_request() ? "an order about rules"
-                                                         : "a question about the graph";
+  const std::string what = request.has_cut_request() ? "a cut" : "a question about the graph";
   return Error{ErrorCode::kPermission, what + " by somebody who is no operator"};
 }
 
@@ -52,26 +46,6 @@ Result<wire::ClientMessage> OperatorRequests::cut(const Bytes& key, const wire::
                fmt::format("{}", fmt::join(std::set<SiteId>(sites.begin(), sites.end()), ", ")));
   wire::ClientMessage answer;
   answer.mutable_cut_reply()->set_id(request.id());
-  return answer;
-}
-
-Status OperatorRequests::mark_store(std::uint32_t rules) {
-  if (Rules(marked_rules_).includes(Rules(rules))) return {};
-  Status status = store_.require_rules(rules);
-  // Several threads may mark the store at once, and the highest version must remain.
-  std::uint32_t marked = marked_rules_;
-  while (status && !Rules(marked).includes(Rules(rules))) {
-    if (marked_rules_.compare_exchange_weak(marked, rules)) break;
-  }
-  return status;
-}
-
-wire::ClientMessage OperatorRequests::ready_reply(const wire::ReadyRequest& request) const {
-  wire::ClientMessage answer;
-  wire::ReadyReply& reply = *answer.mutable_ready_reply();
-  reply.set_id(request.id());
-  reply.set_newest(kNewestRules);
-  reply.set_ready(marked_rules_);
   return answer;
 }
 

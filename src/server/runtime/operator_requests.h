@@ -1,8 +1,7 @@
-// The operators' requests that are for the process and not for its server: marking the store for a
-// cluster version, the update-to-time index, and cutting emulated links.
+// The operators' requests that are for the process and not for its server: the update-to-time
+// index, and cutting emulated links.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -12,7 +11,6 @@
 #include "server/runtime/passages.h"
 #include "steward/state_machine.h"
 #include "storage/loss_record.h"
-#include "storage/store.h"
 
 namespace steward::runtime {
 
@@ -21,7 +19,7 @@ class OperatorRequests {
   // All references outlive this object. `folder` is that of the store, or empty. A trusted
   // node has no `service`. `losses` learns when the file of the index is lost.
   OperatorRequests(const ClusterConfig& config, const crypto::KeyDirectory& directory,
-                   storage::Store& store, const StateMachine* service, std::string folder,
+                   const StateMachine* service, std::string folder,
                    storage::LossRecord* losses = nullptr);
 
   // --- Any thread may call these.
@@ -31,11 +29,6 @@ class OperatorRequests {
   Status check_sender(const Bytes& key, const wire::ClientMessage& request) const;
   Result<wire::ClientMessage> cut(const Bytes& key, const wire::CutRequest& request,
                                   net::Links& links) const;
-
-  // Keeps programs that do not know this cluster version from opening the store.
-  Status mark_store(std::uint32_t rules);
-  std::uint32_t marked_rules() const { return marked_rules_; }
-  wire::ClientMessage ready_reply(const wire::ReadyRequest& request) const;
 
   // --- Only the protocol thread may call these, because they read the service.
 
@@ -49,11 +42,9 @@ class OperatorRequests {
  private:
   const ClusterConfig& config_;
   const crypto::KeyDirectory& directory_;
-  storage::Store& store_;
   const StateMachine* const service_;
   const std::string folder_;
   storage::LossRecord* const losses_;
-  std::atomic<std::uint32_t> marked_rules_;
   std::optional<Passages> index_;  // only with accountability
   std::uint64_t second_ = 0;       // of the last step
 };

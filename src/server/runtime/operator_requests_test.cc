@@ -11,9 +11,8 @@ class OperatorRequestsTest : public ::testing::Test {
  protected:
   ClusterConfig config_;
   crypto::KeyDirectory directory_;
-  storage::testing::MemoryStore store_;
   state::testing::Notebook service_;
-  OperatorRequests requests_{config_, directory_, store_, &service_, ""};
+  OperatorRequests requests_{config_, directory_, &service_, ""};
 };
 
 TEST_F(OperatorRequestsTest, TakesACutOnlyFromAnOperatorOfAnEmulatedNetwork) {
@@ -26,12 +25,6 @@ TEST_F(OperatorRequestsTest, TakesACutOnlyFromAnOperatorOfAnEmulatedNetwork) {
   directory_.operators = {"operator"};
   EXPECT_TRUE(requests_.check_sender("operator", request).ok());
   EXPECT_FALSE(requests_.check_sender("client", request).ok());
-}
-
-TEST_F(OperatorRequestsTest, NeverLowersTheMarkOfTheStore) {
-  ASSERT_TRUE(requests_.mark_store(6).ok());
-  ASSERT_TRUE(requests_.mark_store(4).ok());
-  EXPECT_EQ(requests_.ready_reply({}).ready_reply().ready(), 6U);
 }
 
 }  // namespace

@@ -56,8 +56,8 @@ ServerHost::ServerHost(ServerHostOptions options)
       verifier_(options_.config, options_.directory, options_.self),
       telemetry_(options_.config, *options_.directory, Telemetry::Clock::now(),
                  options_.measurements),
-      operators_(options_.config, *options_.directory, *options_.store,
-                 options_.state_machine.get(), options_.folder, telemetry_.losses()),
+      operators_(options_.config, *options_.directory, options_.state_machine.get(),
+                 options_.folder, telemetry_.losses()),
       heavy_keys_(options_.config),
       old_clients_(options_.directory),
       readiness_(options_.check_next),
@@ -113,7 +113,7 @@ Status ServerHost::open() {
   if (!server) return server.error();
   server_ = std::move(*server);
   const wire::StatusReply before_replay = server_->status();
-  keep_older_programs_out(before_replay.rules());
+  if (Status marked = options_.store->require_rules(before_replay.rules()); !marked) return marked;
   watch_.remember(before_replay);
   if (Status opened = open_links(); !opened) return opened;
   loop_.post([this] {
@@ -328,11 +328,6 @@ void ServerHost::serve_operator(net::ClientConnectionId connection, const Bytes&
   if (const Status allowed = operators_.check_sender(key, ours); !allowed) {
     return telemetry_.reject(counters::kRejectedClientFrame, allowed.error().message);
   }
-  if (ours.has_ready_request()) {
-    const wire::ReadyRequest& request = ours.ready_request();
-    if (Rules(request.rules()).is_known()) keep_older_programs_out(request.rules());
-    return answer({connection, {}, operators_.ready_reply(request)});
-  }
   if (ours.has_passages_request()) {
     auto tell = [this, connection, ticket = std::move(ticket), asked = ours.passages_request()] {
       if (!failed_) operators_.note_updates();
@@ -420,8 +415,6 @@ void ServerHost::tell_changes() {
   const auto now = Telemetry::Clock::now();
   if (!telemetry_.is_look_due(now)) return;
   wire::StatusReply status = server_->status();
-  keep_older_programs_out(status.rules());
-  server_->expect_rules(Rules(operators_.marked_rules()));
   watch_.remember(status);
   votes_.look(status, links_->stats(), steady_time());
   telemetry_.look(std::move(status), now);
@@ -435,12 +428,13 @@ void ServerHost::publish() {
   loop_.set_timer(kPublishTimer, kPublishInterval);
 }
 
-// A program that does not know what the state follows would part from the others.
-void ServerHost::keep_older_programs_out(std::uint32_t rules) {
-  if (const Status status = operators_.mark_store(rules); !status) fail(status.error());
-}
-
 void ServerHost::perform(step::Output output) {
+  if (output.marks_store) {
+    const Status marked = options_.store->require_rules(kNewestRules);
+    if (!marked) return fail(marked.error());
+    log::info("upgrade: the store is marked for cluster version {}; earlier releases now refuse it",
+              kNewestRules);
+  }
   for (const std::string& line : output.orders) {
     log::warning("{}", options_.directory->with_names(line));
   }

@@ -89,14 +89,13 @@ class ServerHost {
   void write(bool sync, std::vector<step::Outgoing> promises, std::function<void()> then = {});
   void store(step::Output& output, std::vector<step::Outgoing> promises);  // likewise
 
-  void step(replica::Input input);                    // protocol thread
-  void perform(step::Output output);                  // protocol thread
-  void follow_start();                                // protocol thread
-  void throttle();                                    // protocol thread
-  void tell_changes();                                // protocol thread
-  void publish();                                     // protocol thread
-  void keep_older_programs_out(std::uint32_t rules);  // any thread
-  void transmit(std::vector<step::Outgoing> sends);   // any thread
+  void step(replica::Input input);                   // protocol thread
+  void perform(step::Output output);                 // protocol thread
+  void follow_start();                               // protocol thread
+  void throttle();                                   // protocol thread
+  void tell_changes();                               // protocol thread
+  void publish();                                    // protocol thread
+  void transmit(std::vector<step::Outgoing> sends);  // any thread
   void run_job(site::SigningJob job);
   void answer(step::ToClient answer, bool executed = false);
   void add_host_status(wire::StatusReply& status);

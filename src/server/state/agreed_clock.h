@@ -40,7 +40,6 @@ class AgreedClock {
   // Whether its reading was among those that last advanced the time. At first that is true of all.
   bool relies_on(const Bytes& server) const { return now_ == 0 || setters_.contains(server); }
   std::uint64_t reports() const { return reports_; }
-  bool has_reading_of(const Bytes& key) const { return readings_.contains(key); }
 
   PageChanges collect();
   bool load(const std::map<PageKey, Bytes>& pages);

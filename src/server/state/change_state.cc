@@ -39,7 +39,7 @@ bool includes_correct(const wire::Configuration& next, const std::map<Bytes, boo
   return 2 * std::ranges::count_if(next.sites(), has_majority) > next.sites_size();
 }
 
-// Below their cluster version, these fields must get the refusal that older programs give.
+// Below their cluster version, these fields get the refusal that the release of the log gave.
 bool has_later_fields(const wire::ChangeStep& step, Rules rules) {
   return (step.has_turn() && !rules.has(Feature::kOwnProposals)) ||
          (step.finish().has_absent() && !rules.has(Feature::kAbsenceAtFinish));
@@ -257,12 +257,22 @@ Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence se
   return "finish " + name_of_change(pending.change());
 }
 
-// A server that joins has not been asked whether it knows the new rules.
-bool ChangeState::allows_raise(BytesView epoch_id, Rules rules) const {
-  if (!rules.has(Feature::kReconfiguration)) return true;
-  if (epoch_id == keys_->epoch_id && !page_.has_pending()) return true;
-  probe<"raise of the cluster version refused">();
-  return false;
+// An epoch ends with the version that its change names, so servers repeat their raise in the next
+// one. The payload of an operator's raise names its epoch.
+bool ChangeState::admit_raise(const wire::Update& raise, Rules rules) {
+  if (keys_->is_client(raise.client())) {
+    return !rules.has(Feature::kReconfiguration) ||
+           (raise.payload() == keys_->epoch_id && !page_.has_pending());
+  }
+  if (page_.ended_at() > 0) return false;
+  if (page_.has_pending() || !page_.proposals().empty()) {
+    probe<"upgrade withdraws a change">();
+    wire::Change withdrawal;
+    withdrawal.set_serial(page_.serial() + 1);
+    decide(withdrawal, {});
+    has_changed_ = true;
+  }
+  return true;
 }
 
 void ChangeState::begin_epoch() {

@@ -32,8 +32,9 @@ class ChangeState {
   // Executes an encoded ChangeStep of the operator `sender`, in the batch with this sequence
   // number.
   Outcome execute(BytesView encoded, const Bytes& sender, Sequence sequence, Rules rules);
-  // Whether an operator who has asked the members of this epoch may raise the cluster version.
-  bool allows_raise(BytesView epoch_id, Rules rules) const;
+  // Whether this raise of the cluster version takes effect. A server's raise then withdraws the
+  // pending change and all proposals, because they name the old version.
+  bool admit_raise(const wire::Update& raise, Rules rules);
   void begin_epoch();
   void add_status(wire::StatusReply& reply) const;
 

@@ -55,7 +55,7 @@ std::vector<site::UpdateKey> ClientAnswers::send_replies() {
   for (wire::Reply& reply : execution_.take_replies()) {
     answered.push_back({reply.client(), reply.session(), reply.timestamp()});
     // A server that is connected as a guest would take this for the answer to its question.
-    if (!execution_.clock().has_reading_of(reply.client())) tell(std::move(reply));
+    if (!execution_.is_server(reply.client())) tell(std::move(reply));
   }
   schedule_waiting();
   answer_signals();

@@ -16,8 +16,11 @@ namespace steward::state {
 class ClientAnswers final : public step::Replies {
  public:
   // Both outlive it.
-  ClientAnswers(Execution& execution, step::Outbox& box, std::uint32_t epoch = 0)
-      : execution_(execution), box_(box), epoch_(epoch) {}
+  // Reads and probes wait while the state is of a version below `oldest_served`. A client signs its
+  // first update only after a probe, so that update is ordered after the raise too.
+  ClientAnswers(Execution& execution, step::Outbox& box, std::uint32_t epoch = 0,
+                Rules oldest_served = Rules::oldest())
+      : execution_(execution), box_(box), epoch_(epoch), oldest_served_(oldest_served) {}
 
   // False: it has to be ordered.
   bool answer_executed(step::ConnectionId connection, const site::UpdateKey& key, BytesView origin);
@@ -43,7 +46,10 @@ class ClientAnswers final : public step::Replies {
 
  private:
   bool is_due(const wire::Query& query, Sequence horizon) const {
-    return query.min_sequence() <= execution_.position() && horizon <= executed_batches_;
+    const bool is_served =
+        execution_.rules().includes(oldest_served_) || query.id() == wire::kEpochProbeId;
+    return is_served && query.min_sequence() <= execution_.position() &&
+           horizon <= executed_batches_;
   }
   void answer(step::ConnectionId connection, const wire::Query& query);
   void answer_signals();
@@ -68,6 +74,7 @@ class ClientAnswers final : public step::Replies {
   Execution& execution_;
   step::Outbox& box_;
   const std::uint32_t epoch_;  // its number
+  const Rules oldest_served_;
   const Bytes* receipt_ = nullptr;
   Sequence executed_batches_ = 0;
   // The waiting reads were last examined at this position and that number, and none has come since.

@@ -27,7 +27,7 @@ inline constexpr metrics::Counter kSnapshotForbidden{{
     "An operator whose rule does not let it read everything has asked for a snapshot."}};
 inline constexpr metrics::Counter kClockReports{{
     "state_clock_reports", kEvents, "clock: reported",
-    "This server has reported its clock, because a deadline has passed."}};
+    "This server has reported its clock, because a deadline has passed or to finish an upgrade."}};
 inline constexpr metrics::Counter kTransferForeignPeer{{
     "state_transfer_foreign_peer", kMessages, "transfer: not of this site",
     "A message of a state transfer came from a server that takes no part in it."}};

@@ -4,7 +4,6 @@
 
 #include "common/check.h"
 #include "common/probe.h"
-#include "server/state/update_kind.h"
 
 namespace steward::state {
 
@@ -63,12 +62,11 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
     runner_.advance_time(clock_.now());
     return {};
   }
-  const bool is_operator = is_from_operator(update);
-  const UpdateKind kind = kind_of(update, is_operator, rules());
+  const UpdateKind kind = kind_of(update);
   if (kind == UpdateKind::kRestoreStep) return restore(update);
   if (!rules().has(Feature::kRestoreIntoEmptyStore)) restore_.abandon();
   if (kind == UpdateKind::kForService) {
-    Bytes result = runner_.execute(update, signed_part, is_operator);
+    Bytes result = runner_.execute(update, signed_part, is_from_operator(update));
     restore_.abandon_unless_empty(updates_of_clients(progress_, clock_));
     return result;
   }
@@ -99,8 +97,11 @@ bool Execution::holds_back(BytesView item) const {
       !update.ParseFromString(outer.update())) {
     return true;
   }
-  const UpdateKind kind = kind_of(update, is_from_operator(update), rules());
-  return kind == UpdateKind::kForService;
+  return kind_of(update) == UpdateKind::kForService;
+}
+
+UpdateKind Execution::kind_of(const wire::Update& update) const {
+  return keys_ == nullptr ? UpdateKind::kForService : state::kind_of(update, *keys_, rules());
 }
 
 bool Execution::is_from_operator(const wire::Update& update) const {
@@ -119,11 +120,14 @@ Bytes Execution::reconfigure(const wire::Update& update) {
 // The result is the cluster version, or is empty if the raise is refused.
 Bytes Execution::raise(const wire::Update& update) {
   progress_.count_update();
-  if (!progress_.allows_raise(update.payload())) return {};
+  const std::uint64_t serial = change().serial();
+  if (!progress_.admit_raise(update)) return {};
   const Rules raised(update.raise_rules());
   if (!rules().includes(raised)) pages_.set_rules(raised);
   probe<"cluster version raised">();
-  admin_log_.add(position(), update.client(), "rules " + std::to_string(rules().number()), rules());
+  std::string words = "rules " + std::to_string(rules().number());
+  if (change().serial() != serial) words += ", and withdraw the unfinished change";
+  admin_log_.add(position(), update.client(), words, rules());
   return std::to_string(rules().number());
 }
 

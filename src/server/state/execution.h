@@ -14,6 +14,7 @@
 #include "server/state/service_runner.h"
 #include "server/state/sessions.h"
 #include "server/state/state_pages.h"
+#include "server/state/update_kind.h"
 #include "server/step/output.h"
 #include "server/step/replicated_state.h"
 
@@ -54,6 +55,7 @@ class Execution : public site::Application, public step::OrderState {
   const wire::ChangePage& change() const { return progress_.change(); }
 
   crypto::Digest digest() { return pages_.digest(); }
+  bool is_server(BytesView key) const { return keys_ != nullptr && !keys_->is_client(key); }
   bool is_restoring() const { return restore_.is_under_way(); }
   // Whether a restore makes this encoded SignedUpdate wait, which is not one of its steps.
   bool holds_back(BytesView item) const;
@@ -76,6 +78,7 @@ class Execution : public site::Application, public step::OrderState {
  private:
   void execute_update(BytesView item);
   Bytes apply(const wire::Update& update, BytesView signed_part);
+  UpdateKind kind_of(const wire::Update& update) const;
   bool is_from_operator(const wire::Update& update) const;
   Bytes restore(const wire::Update& update);
   Bytes reconfigure(const wire::Update& update);

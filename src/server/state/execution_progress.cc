@@ -12,8 +12,8 @@ void ExecutionProgress::advance(Sequence sequence) {
   executed_ = sequence;
 }
 
-// Servers mark their stores before an operator raises the version, so that no program executes a
-// raise to a version that it does not know.
+// A store is marked before it holds a raise, so no program executes one to a version that it does
+// not know.
 void ExecutionProgress::set_rules(Rules rules) {
   STEWARD_CHECK(rules.is_known());
   rules_ = rules;

@@ -33,7 +33,7 @@ class ExecutionProgress {
 
   Rules rules() const { return rules_; }
   void set_rules(Rules rules);
-  bool allows_raise(BytesView epoch_id) const { return change_.allows_raise(epoch_id, rules_); }
+  bool admit_raise(const wire::Update& raise) { return change_.admit_raise(raise, rules_); }
 
   std::optional<crypto::Digest> initial_state() const { return initial_; }
   // This is false in a new epoch until a state is installed.

@@ -92,6 +92,7 @@ std::uint64_t ServiceRunner::unmoved_bytes() const {
 
 void ServiceRunner::add_status(wire::StatusReply& reply) const {
   reply.set_keys(records());
+  reply.set_unmoved_bytes(unmoved_bytes());
   const MemoryFigures memory = service_.memory();
   reply.set_stored_bytes(memory.used);
   reply.set_max_stored_bytes(memory.limit);

@@ -26,7 +26,7 @@ std::optional<Sessions::Decision> Sessions::decide(BytesView item, bool has_owne
   }
   decision.key = {update.client(), update.session(), update.timestamp()};
   if (has_owners) decision.owner = wire::owner_of(update.origin());
-  // A reply to this update would also go to the session's owner, which may be an older program.
+  // Its sender gets the refusal when it asks again (reply()).
   if (table_.taken(decision.key, decision.owner)) return std::nullopt;
   decision.verdict = table_.judge(decision.key);
   return decision;
@@ -74,12 +74,8 @@ std::optional<wire::Reply> Sessions::reply(const site::UpdateKey& key, BytesView
   const ClientTable::Session* session = table_.find(key.client, key.session);
   if (session == nullptr) return std::nullopt;
   reply.set_origin(session->owner);
-  // Older programs would take an outcome that they do not know for an empty result.
-  const auto known = [&origin](wire::Outcome outcome) {
-    return origin.empty() ? wire::OUTCOME_SESSION_EXPIRED : outcome;
-  };
   if (is_taken(key, origin)) {
-    reply.set_outcome(known(wire::OUTCOME_SESSION_TAKEN));
+    reply.set_outcome(wire::OUTCOME_SESSION_TAKEN);
     reply.set_next_session(table_.next_session(key.client));
     return reply;
   }
@@ -87,7 +83,7 @@ std::optional<wire::Reply> Sessions::reply(const site::UpdateKey& key, BytesView
   if (session->timestamp != key.timestamp) return std::nullopt;
   reply.set_sequence(session->sequence);
   reply.set_result(session->result);
-  if (session->result_gone) reply.set_outcome(known(wire::OUTCOME_RESULT_GONE));
+  if (session->result_gone) reply.set_outcome(wire::OUTCOME_RESULT_GONE);
   return reply;
 }
 

@@ -9,12 +9,17 @@ namespace steward::state {
 
 enum class UpdateKind { kForService, kRestoreStep, kChangeStep, kRaise };
 
-// Below its cluster version it is an empty update, as it would be to an older program that trusts
-// the site that has ordered it. An empty update changes no service (StateMachine::apply).
+// A server's report that names a later cluster version is a raise, and no reading of its clock.
+inline bool is_raise_by_server(const wire::Update& update, const crypto::KeyDirectory& keys,
+                               Rules rules) {
+  return !rules.includes(Rules(update.raise_rules())) && !keys.is_client(update.client());
+}
+
+// Below its cluster version it is an empty update, which changes no service (StateMachine::apply).
 inline bool is_clock_report(const wire::Update& update, const crypto::KeyDirectory& keys,
                             Rules rules) {
   return update.clock_ms() > 0 && rules.has(Feature::kAgreedTime) &&
-         !keys.is_client(update.client());
+         !keys.is_client(update.client()) && !is_raise_by_server(update, keys, rules);
 }
 
 // The ordering executes it (server/ordering/steward/global_renewals.h). Below its cluster version
@@ -25,9 +30,12 @@ inline bool is_renewal_step(const wire::Update& update, const crypto::KeyDirecto
          !keys.is_client(update.client());
 }
 
-// The first release may have ordered updates with any fields, and they are executed again.
-inline UpdateKind kind_of(const wire::Update& update, bool is_operator, Rules rules) {
-  if (!is_operator) return UpdateKind::kForService;
+// The first release may have ordered updates with any fields, and they are executed again. In the
+// logs of releases before 0.6, operators raise the cluster version.
+inline UpdateKind kind_of(const wire::Update& update, const crypto::KeyDirectory& keys,
+                          Rules rules) {
+  if (is_raise_by_server(update, keys, rules)) return UpdateKind::kRaise;
+  if (!keys.is_operator(update.client())) return UpdateKind::kForService;
   if (update.restores() && !wire::raises_rules(update) && rules.has(Feature::kRestore)) {
     return UpdateKind::kRestoreStep;
   }

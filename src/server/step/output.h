@@ -1,5 +1,6 @@
 // What one step of a server asks of its host environment, which does it in this order:
-//   1. It replaces the file with the key share by `new_share`, durably, if there is one.
+//   1. It marks the store if `marks_store` is set, and replaces the file with the key share by
+//      `new_share` if there is one. Both are durable before it goes on.
 //   2. It hands `write` to the disk, and syncs it if `sync` is set.
 //   3. It sends a message at once unless that is a promise. A promise leaves only when this and
 //      every earlier write, up to the last with `sync`, are durable. Messages with `to_self` come
@@ -92,6 +93,7 @@ struct Ordered {
 };
 
 struct Output {
+  bool marks_store = false;  // The store requires the newest cluster version from now on.
   std::optional<crypto::SecretBytes> new_share;
   storage::WriteBatch write;
   bool sync = false;

@@ -23,8 +23,7 @@ enum class ServerTimer {
   kRepair,
   kNewerSnapshot,
   kSpace,
-  kQuarantine,
-  kRaise
+  kQuarantine
 };
 
 // replica::Handover handles these for a server.
@@ -168,7 +167,6 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kQuarantine: return among<Own>(ServerTimer::kQuarantine, NodeTimer::kQuarantine);
     case kSpacing: return among<Own>(SharedTimer::kSpacing);
     case kSpareEvents: return among<Own>(ComposedTimer::kSpareEvents);
-    case kRaise: return among<Own>(ServerTimer::kRaise);
   }
   // clang-format on
   return std::nullopt;

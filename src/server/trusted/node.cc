@@ -7,9 +7,11 @@
 #include "server/ordering/composed/composed_ordering.h"
 #include "server/ordering/operator_commands.h"
 #include "server/ordering/updates.h"
+#include "server/replica/client_requests.h"
 #include "server/replica/epoch/epoch_exchange.h"
 #include "server/replica/epoch/outsider.h"
 #include "server/replica/epoch/quarantine.h"
+#include "server/replica/upgrade.h"
 #include "server/step/timer_owners.h"
 #include "server/step/unusable_snapshot.h"
 #include "server/trusted/counters.h"
@@ -35,7 +37,7 @@ step::Output abandon_step(const step::UnusableSnapshot& failure) {
 class Node final : public replica::Server {
  public:
   Node(Options& options, const step::layout::Stored& stored);
-  Status open(const step::layout::Stored& stored);
+  Status open(const storage::Store& store, const step::layout::Stored& stored);
 
   step::Output start() override;
   step::Output step(replica::Input input, Duration now) override;
@@ -72,6 +74,7 @@ class Node final : public replica::Server {
 
   const ordering::EpochConfig epoch_;
   step::Outbox box_;
+  replica::Upgrade upgrade_;
   replica::EpochExchange exchange_;
   replica::Quarantine quarantine_;
   OrderTable table_;
@@ -94,6 +97,7 @@ class Node final : public replica::Server {
 Node::Node(Options& options, const step::layout::Stored& stored)
     : epoch_(replica::take_epoch(options)),
       box_(epoch_.self, epoch_.site().servers.size()),
+      upgrade_(epoch_, options.serves_old_version, box_),
       exchange_(*options.chain, options.chain->current().member(epoch_.self),
                 std::move(options.signer), box_),
       quarantine_(epoch_, exchange_, box_),
@@ -112,7 +116,8 @@ Node::Node(Options& options, const step::layout::Stored& stored)
       pace_(box_),
       log_check_(epoch_, box_) {}
 
-Status Node::open(const step::layout::Stored& stored) {
+Status Node::open(const storage::Store& store, const step::layout::Stored& stored) {
+  upgrade_.open(store);
   if (Status opened = ordering_.open_core(stored.records); !opened) return opened;
   if (!snapshots_.open(stored) ||
       (stored.snapshot > 0 && !ordering_.load(snapshots_.ordering_pages()))) {
@@ -124,6 +129,7 @@ Status Node::open(const step::layout::Stored& stored) {
 }
 
 step::Output Node::start() try {
+  upgrade_.start();
   quarantine_.start();
   if (!quarantine_.holds()) start_ordering();
   exchange_.start();
@@ -188,9 +194,10 @@ void Node::step_while_stopped(const replica::Input& input) {
 
 void Node::on_server_message(ServerId from, const verify::Inbound& message) {
   if (std::holds_alternative<verify::OtherEpoch>(message)) return exchange_.on_other_epoch(from);
+  if (!upgrade_.admits(from)) return;
   const ordering::Ordering* running = has_started_ ? &ordering_ : nullptr;
   if (quarantine_.on_message(from, message, running, table_.change().ended_at() > 0)) return;
-  if (!has_started_ || ordering::forwards_too_early(message, table_.rules())) return;
+  if (!has_started_) return;
   const Overloaded take{
       [&](const verify::Reported& in) { on_report(from.server, in); },
       [&](const wire::TrustedSiteMessage& in) {
@@ -218,8 +225,7 @@ void Node::on_report(ServerIndex from, const verify::Reported& in) {
   }
   log_check_.on_report(from, in);
   if (in.body.has_sessions()) ordering_.on_fetched(transfers_.on_offer());
-  if (in.clock && table_.rules().has(Feature::kAgreedTime) && log_check_.has_passed() &&
-      table_.due(ordering::key_of(*in.clock))) {
+  if (in.clock && log_check_.has_passed() && table_.due(ordering::key_of(*in.clock))) {
     ordering_.submit(*in.clock);
   }
 }
@@ -229,6 +235,7 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
                               std::holds_alternative<verify::RefreshOrdered>(message) ||
                               std::holds_alternative<verify::DeclaredGone>(message);
   if (!has_started_ && needs_ordering && !quarantine_.takes(message)) return;
+  if (!upgrade_.serves(table_.rules()) && replica::needs_newest_version(message)) return;
   const Overloaded take{
       [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
       [&](const wire::Query& in) { on_query(connection, in); },
@@ -271,6 +278,7 @@ void Node::on_update(step::ConnectionId connection, const verify::CheckedUpdate&
 // The answer to a probe shows the client that this node is alive, and in which epoch.
 void Node::on_query(step::ConnectionId connection, const wire::Query& query) {
   if (!wire::is_probe(query)) return box_.count(counters::kReadAtNode);
+  if (!upgrade_.serves(table_.rules()) && query.id() != wire::kEpochProbeId) return;
   step::ToClient answer{connection, {}, {}};
   wire::QueryReply& reply = *answer.message.mutable_query_reply();
   reply.set_id(query.id());
@@ -457,7 +465,7 @@ Result<std::unique_ptr<replica::Server>> open_node(replica::Server::Options opti
   const auto stored = step::layout::load(store);
   if (!stored) return stored.error();
   auto node = std::make_unique<Node>(options, *stored);
-  if (const Status opened = node->open(*stored); !opened) return opened.error();
+  if (const Status opened = node->open(store, *stored); !opened) return opened.error();
   return std::unique_ptr<replica::Server>(std::move(node));
 }
 

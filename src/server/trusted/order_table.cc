@@ -34,18 +34,18 @@ void OrderTable::execute_update(BytesView item) {
   if (decision->verdict == Verdict::kExpired) finished_.push_back(decision->key);
   if (decision->verdict != Verdict::kExecute) return;
   finished_.push_back(decision->key);
-  if (keys_.is_operator(decision->key.client)) follow_operator(decision->update);
+  follow(decision->update);
   progress_.count_update();
   new_bytes_.add(item.size());
   sessions_.record(*decision, {});
 }
 
-void OrderTable::follow_operator(const wire::Update& update) {
-  const state::UpdateKind kind = state::kind_of(update, /*is_operator=*/true, rules());
+void OrderTable::follow(const wire::Update& update) {
+  const state::UpdateKind kind = state::kind_of(update, keys_, rules());
   if (kind == state::UpdateKind::kChangeStep) {
     (void)progress_.execute_change(update.payload(), update.client());
   }
-  if (kind != state::UpdateKind::kRaise || !progress_.allows_raise(update.payload())) return;
+  if (kind != state::UpdateKind::kRaise || !progress_.admit_raise(update)) return;
   if (const Rules raised(update.raise_rules()); !rules().includes(raised)) set_rules(raised);
 }
 

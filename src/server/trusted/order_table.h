@@ -67,7 +67,7 @@ class OrderTable final : public site::Application, public step::OrderState, publ
 
  private:
   void execute_update(BytesView item);
-  void follow_operator(const wire::Update& update);
+  void follow(const wire::Update& update);  // if it is a step of a change, or a raise
   void set_rules(Rules rules);
 
   const crypto::KeyDirectory& keys_;

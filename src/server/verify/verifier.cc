@@ -405,8 +405,14 @@ Status Verifier::check_clock_report(const wire::Update& update, BytesView encode
   if (!server || !config_.sites[server->site].holds_state(server->server)) {
     return bad_input("an update of an unknown client");
   }
-  const wire::Update usual =
+  wire::Update usual =
       wire::clock_report(update.client(), update.session(), update.timestamp(), update.clock_ms());
+  // Servers raise the version to that of their release. No release before 0.6 did so.
+  constexpr Rules kFirstRaisedByServers(10);
+  if (const Rules named(update.raise_rules());
+      named.is_known() && named.includes(kFirstRaisedByServers)) {
+    usual.set_raise_rules(named.number());
+  }
   const bool is_sound = encoded == usual.SerializeAsString() &&
                         update.session() <= wire::kClockSessions && update.clock_ms() > 0 &&
                         update.clock_ms() <= kLatestTime;
@@ -465,7 +471,7 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
     auto update = check_update(message->update().SerializeAsString(), work);
     if (!update) return update.error();
     if (update->client != client) return bad_input("an update in another client's name");
-    // Only here: older programs pass on and order whatever stands there.
+    // This is checked only here, because old logs have updates with anything in that field.
     if (!update->origin.empty() && update->origin.size() != wire::kOriginBytes) {
       return bad_input("an update whose origin does not have 16 bytes");
     }

@@ -6,6 +6,7 @@
 
 #include "server/verify/testing/verifier_fixture.h"
 #include "wire/limits.h"
+#include "wire/sessions.h"
 
 namespace steward::verify::testing {
 namespace {
@@ -196,6 +197,16 @@ TEST_F(VerifierTest, BatchesAreCheckedBeforeTheyAreVotedFor) {
       keys_.client->sign(wire::client_statement(keys_.domain, signed_order.update())));
   event.set_client_update(signed_order.SerializeAsString());
   EXPECT_EQ(proposal(event), "accepted") << "of no operator, so an update like any other";
+  const crypto::Signer& server = *keys_.servers.at({1, 0});
+  for (const std::uint32_t version : {9U, kNewestRules, kNewestRules + 1}) {
+    order = wire::clock_report(server.public_key(), 1, 1, 1);
+    order.set_raise_rules(version);
+    signed_order.set_update(order.SerializeAsString());
+    signed_order.set_signature(
+        server.sign(wire::client_statement(keys_.domain, signed_order.update())));
+    event.set_client_update(signed_order.SerializeAsString());
+    EXPECT_EQ(proposal(event) == "accepted", version == kNewestRules) << version;
+  }
   *event.mutable_site_data() = site_data(1, {acknowledgement()});
   EXPECT_EQ(proposal(event), "accepted");
   event.mutable_site_data()->set_batch(8);

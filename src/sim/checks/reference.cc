@@ -25,6 +25,20 @@ BuiltInService& store_in(StateMachine& service) {
   return account != nullptr ? account->store() : dynamic_cast<BuiltInService&>(service);
 }
 
+// Whether as many members have signed as the change waits for.
+bool is_ready(const wire::AllReady& ready, const Bytes& pending) {
+  wire::Change change;
+  if (pending.empty() || !change.ParseFromString(pending)) return false;
+  const auto& absent = ready.has_absent() ? ready.absent().keys() : change.absent();
+  const auto is_awaited = [&](const Bytes& key) { return std::ranges::count(absent, key) == 0; };
+  std::ptrdiff_t awaited = 0;
+  for (const wire::KeysOfSite& site : change.next().sites()) {
+    awaited += std::ranges::count_if(site.servers(), is_awaited) +
+               std::ranges::count_if(site.executors(), is_awaited);
+  }
+  return ready.signatures_size() == awaited;
+}
+
 }  // namespace
 
 Reference::Reference(std::shared_ptr<const crypto::KeyDirectory> keys,
@@ -74,6 +88,7 @@ void Reference::compare_with(CollectionCheck& check) {
 }
 
 void Reference::begin_batch() {
+  may_have_ended_ = false;
   (void)service_->collect();  // keeps the list of changed pages short
   built_in_of(*service_).begin_batch();
 }
@@ -92,6 +107,7 @@ bool Reference::has_deadlines() const { return built_in_of(*service_).has_deadli
 void Reference::report_clock(Sequence sequence, const wire::Update& report,
                              const ClusterConfig& config, const crypto::KeyDirectory& keys) {
   if (!admit(sequence, report)) return;
+  if (const Rules named(report.raise_rules()); !rules_.includes(named)) return raise(named);
   clocks_[report.client()] = report.clock_ms();
   UnixMs agreed = 0;
   for (const auto& [unused, time] : clocks_) {
@@ -210,6 +226,7 @@ void Reference::take_change_step(const wire::Update& update) {
   const bool is_next = step.ParseFromString(update.payload()) &&
                        change.ParseFromString(step.propose().change()) &&
                        change.epoch_id() == epoch_id_ && change.serial() == change_serial_ + 1;
+  may_have_ended_ = may_have_ended_ || (step.has_finish() && is_ready(step.finish(), pending_));
   const Bytes& sender = update.client();
   const bool returns = !pending_.empty() && step.propose().change() == pending_ &&
                        step.propose().signatures(0).key() == sender &&
@@ -224,15 +241,16 @@ void Reference::take_change_step(const wire::Update& update) {
   pending_ = change.has_next() ? step.propose().change() : Bytes();
 }
 
-Bytes Reference::raise(const wire::Update& update) {
-  const bool is_refused = !pending_.empty() || update.payload() != epoch_id_;
-  if (rules_.has(Feature::kReconfiguration) && is_refused) return {};
-  if (const Rules raised(update.raise_rules()); !rules_.includes(raised)) {
-    probe<"cluster version grows">();
-    if (!epoch_id_.empty()) probe<"cluster version grows after a change">();
-    set_rules(raised);
-  }
-  return std::to_string(rules_.number());
+void Reference::raise(Rules rules) {
+  is_new_ = false;
+  if (!rules_.has(Feature::kRestoreIntoEmptyStore)) restore_id_.clear();
+  if (may_have_ended_) return;
+  probe<"cluster version grows">();
+  if (!epoch_id_.empty()) probe<"cluster version grows after a change">();
+  if (!pending_.empty() || !supported_.empty()) ++change_serial_;
+  pending_.clear();
+  supported_.clear();
+  set_rules(rules);
 }
 
 std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& update,
@@ -256,7 +274,8 @@ std::optional<Bytes> Reference::execute_other(const wire::Update& update, BytesV
     take_change_step(update);
     return std::nullopt;
   }
-  if (wire::raises_rules(update) && keys_->is_operator(update.client())) return raise(update);
+  // In old logs an operator raises the version. No simulated one asks for a later version.
+  if (wire::raises_rules(update) && keys_->is_operator(update.client())) return std::nullopt;
   if (!update.packed() || !rules_.has(Feature::kPacks)) {
     return service_->apply_from({update.client(), encoded, keys_->is_operator(update.client())},
                                 update.payload());

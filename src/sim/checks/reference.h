@@ -41,7 +41,7 @@ class Reference {
   std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded,
                                bool is_read_only);
 
-  // `config` and `keys` are those of the report's epoch.
+  // `config` and `keys` are those of the report's epoch. A report may raise the cluster version.
   void report_clock(Sequence sequence, const wire::Update& report, const ClusterConfig& config,
                     const crypto::KeyDirectory& keys);
   bool has_deadlines() const;
@@ -72,7 +72,7 @@ class Reference {
   void restore(bool takes_snapshots_rules);
   void take_change_step(const wire::Update& update);
   bool has_enough_operators(const Bytes& sender, const wire::ChangeStep& step, bool withdraws);
-  Bytes raise(const wire::Update& update);
+  void raise(Rules rules);
   void set_rules(Rules rules);
 
   std::shared_ptr<const crypto::KeyDirectory> keys_;  // of the newest epoch
@@ -90,6 +90,7 @@ class Reference {
   bool is_new_ = true;  // The cluster has executed only the steps of an unfinished restore.
   Bytes epoch_id_;
   std::uint64_t change_serial_ = 0;
+  bool may_have_ended_ = false;           // This batch has a step that finishes the pending change.
   Bytes pending_;                         // the encoded change, or empty
   std::map<Bytes, Bytes> supported_;      // the change that each operator has signed last
   std::map<Bytes, std::uint64_t> turns_;  // by operator

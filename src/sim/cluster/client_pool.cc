@@ -99,12 +99,9 @@ void ClientPool::start_with_restore(SiteId site, std::optional<Random> earlier_u
     if (has_stopped_) return;
     for (const auto& clients : clients_) clients->start();
   };
-  const auto expect_raise = [this] {
-    for (const auto& [key, host] : cluster_.hosts()) host->expect_rules(Rules::newest());
-  };
-  restore_ = std::make_unique<RestoredStart>(
-      env_, clients(site), !bad_clients_.empty() || clients(site).is_deceived(), earlier_use,
-      RestoredStart::Hooks{expect_raise, start_users});
+  restore_ = std::make_unique<RestoredStart>(env_, clients(site),
+                                             !bad_clients_.empty() || clients(site).is_deceived(),
+                                             earlier_use, start_users);
   restore_->start();
   env_.events.after(kBadClientsAfterRestoreBegins, [this] {
     if (has_stopped_) return;

@@ -2,8 +2,12 @@
 
 #include <algorithm>
 
+#include "common/features.h"
+
 namespace steward::sim {
 namespace {
+
+constexpr BytesView kMarkerKey = "\xff";  // It follows every key of a server.
 
 std::size_t bytes_of(const storage::WriteBatch& batch) {
   std::size_t bytes = 0;
@@ -89,10 +93,23 @@ void Disk::replace(Image image) {
 }
 
 void Disk::damage(Random& random) {
-  if (durable_.empty()) return;
+  const std::size_t records = durable_.size() - durable_.count(kMarkerKey);
+  if (records == 0) return;
   auto record = durable_.begin();
-  std::advance(record, static_cast<long>(random.below(durable_.size())));
+  std::advance(record, static_cast<long>(random.below(records)));
   damaged_ = record->first;
+}
+
+Status Disk::require_rules(std::uint32_t rules) {
+  if (!Rules(required_rules()).includes(Rules(rules))) {
+    append_u32(durable_[Bytes(kMarkerKey)] = Bytes(), rules);
+  }
+  return {};
+}
+
+std::uint32_t Disk::required_rules() const {
+  const Bytes* marker = find(kMarkerKey);
+  return marker == nullptr ? 0 : read_u32(*marker, 0);
 }
 
 void Disk::flip_bit(std::uint64_t address, unsigned bit) {

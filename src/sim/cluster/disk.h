@@ -54,6 +54,8 @@ class Disk final : public storage::Store {
   std::size_t bytes() const;  // what a restart would find
 
   Status write(const storage::WriteBatch& batch, bool sync) override;
+  Status require_rules(std::uint32_t rules) override;  // An image includes the marker.
+  std::uint32_t required_rules() const override;
   Result<std::vector<std::pair<Bytes, Bytes>>> scan(BytesView prefix) const override;
   Result<std::shared_ptr<storage::Tape>> open_tape(storage::TapeSpan span) const override;
 

@@ -8,6 +8,7 @@
 #include "server/trusted/node.h"
 #include "sim/checks/convict_check.h"
 #include "sim/checks/durability.h"
+#include "sim/checks/upgrade_check.h"
 #include "sim/faults/bit_rot.h"
 #include "sim/story.h"
 #include "wire/schema.h"
@@ -109,6 +110,7 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   if (!is_executor()) options.share = env_.keys.load_share(site_key(), self_.server, share_file());
   options.nonce = ++runs_;
   options.table = env_.table;
+  options.serves_old_version = !*env_.is_upgraded;
   start_conditions_->apply_to(options);
   convict_check_ = std::make_shared<ConvictCheck>(options, *checker_);
   if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
@@ -141,6 +143,7 @@ void Machine::start() {
                                " does not start: " + opened.error().message);
   }
   server_ = std::move(*opened);
+  (void)disk_.require_rules(seat_.epoch->keys->rules);
   network_.transport().start(self_, config());
   signer_.emplace(identity_.signer);
   reception_.emplace(
@@ -316,6 +319,7 @@ void Machine::throttle() {
 
 // The order of things: see replica::Server.
 void Machine::perform(step::Output output) {
+  if (output.marks_store) (void)disk_.require_rules(kNewestRules);
   if (output.new_share) share_file() = std::move(*output.new_share);
   std::vector<step::Outgoing> promises;
   for (step::Outgoing& outgoing : output.sends) {
@@ -517,6 +521,7 @@ void Machine::tell(const step::Output& output) const {
 void Machine::observe(const step::Output& output) {
   if (!server_->waits_for_repair()) start_conditions_->on_started();
   if (env_.tell) tell(output);
+  if (*env_.is_upgraded) check_upgrade(self_, *server_, disk_, output, env_.checker);
   checker_->effects().note_rules(env_.checker.rules(), env_.checker.agreed());
   if (!checker_->distrusts(self_)) checker_->effects().server_stepped(self_, output);
   for (const step::Executed& executed : output.executed) {

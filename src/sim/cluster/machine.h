@@ -57,6 +57,8 @@ struct Environment {
   std::size_t bad_client_bytes = 0;  // added to each value that a bad client writes
   SharedCores* cores = nullptr;
   WallClocks clocks = {};
+  // Until the upgrade, servers serve the cluster's first version, to write a log of that version.
+  std::shared_ptr<bool> is_upgraded = std::make_shared<bool>(false);
 };
 
 // A server's key, and what it knows of its cluster apart from its disk.

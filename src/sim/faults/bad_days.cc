@@ -226,6 +226,22 @@ void draw_bad_days(DrawnRun& run, const RunOptions& options) {
   }
 }
 
+void draw_troubled_upgrade(DrawnRun& run, const RunOptions& options, Duration at) {
+  const auto kill = [&](ServerId server, Duration from, Duration length) {
+    if (from >= options.duration) return;
+    run.episodes.push_back({from, std::min(from + length, options.duration), false, Crash{server}});
+  };
+  auto late = choose(run, options, "servers start late after the upgrade", 2);
+  auto again = choose(run, options, "the cluster is killed during the upgrade", 2);
+  const Duration second_kill = again ? at + again->between(Duration(0), 1500ms) : at;
+  for (SiteId site = 0; site < run.config.sites.size(); ++site) {
+    for (const ServerId server : members_in(run.config, site)) {
+      if (late && late->below(2) == 0) kill(server, at, late->between(Duration(0), 3s));
+      if (again) kill(server, second_kill, again->between(1ms, 300ms));
+    }
+  }
+}
+
 void plan_handovers(FaultPlan& plan, Random random) {
   for (Episode& episode : plan.episodes) {
     const auto* crash = std::get_if<Crash>(&episode.fault);

@@ -7,6 +7,8 @@
 namespace steward::sim {
 
 void draw_bad_days(DrawnRun& run, const RunOptions& options);
+// Servers start late after the upgrade at this time, or are killed again before it has ended.
+void draw_troubled_upgrade(DrawnRun& run, const RunOptions& options, Duration at);
 
 // About half of the plan's crashes become planned stops.
 void plan_handovers(FaultPlan& plan, Random random);

@@ -136,18 +136,15 @@ void FaultInjector::apply(const FailDisk& fault) {
   }
 }
 
-void FaultInjector::apply(const RaiseRules& fault) {
-  const auto try_again = [this, fault] {
-    if (env_.checker.rules().is(Rules::newest()) || corruption_.deceives_clients(fault.site)) {
-      return;
-    }
-    env_.events.after(kOperatorPause, [this, fault] { apply(fault); });
-  };
-  if (clients_.is_restoring()) return try_again();  // The raise would end the restore.
-  for (const auto& [key, host] : cluster_.hosts()) host->expect_rules(Rules::newest());
-  clients_.clients(fault.site).raise_rules(Rules::newest(), [try_again](const Result<Bytes>&) {
-    try_again();
-  });
+void FaultInjector::apply(const Upgrade& /*fault*/) {
+  if (!env_.checker.rules().has(Feature::kRestoreIntoEmptyStore)) clients_.expect_end_of_restore();
+  std::vector<Machine*> killed;
+  for (const auto& [key, host] : cluster_.hosts()) {
+    if (host->running()) killed.push_back(host);
+    supervisor_.crash(*host);
+  }
+  *env_.is_upgraded = true;
+  for (Machine* host : killed) supervisor_.start(*host);
 }
 
 void FaultInjector::apply(const DeclareGone& fault) {

@@ -62,7 +62,7 @@ class FaultInjector {
   void apply(const CutSite& fault);
   void apply(const Block& fault);
   void apply(const FailDisk& fault);
-  void apply(const RaiseRules& fault);
+  void apply(const Upgrade& fault);
   void apply(const DeclareGone& fault);
   template <class OfDisks>
   void apply(const OfDisks& fault) {

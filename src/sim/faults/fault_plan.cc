@@ -431,8 +431,8 @@ struct Describe {
     return fmt::format("bits flip in {} nodes of {}{}, if its site can bear it", fault.nodes,
                        to_string(fault.server), fault.restarts ? ", which restarts" : "");
   }
-  std::string operator()(const RaiseRules& fault) const {
-    return fmt::format("an operator of site {} raises the rules", fault.site);
+  std::string operator()(const Upgrade& /*fault*/) const {
+    return "all servers are killed and upgraded";
   }
   std::string operator()(const BackUpSite& fault) const {
     return fmt::format("back up site {}", fault.site);
@@ -518,7 +518,7 @@ struct End {
   Maybe operator()(FailDisk fault) const { return off(fault); }
   Maybe operator()(const LoseDisk& fault) const { return Restart{fault.server}; }
   Maybe operator()(const Rot& /*fault*/) const { return std::nullopt; }
-  Maybe operator()(const RaiseRules& /*fault*/) const { return std::nullopt; }
+  Maybe operator()(const Upgrade& /*fault*/) const { return std::nullopt; }
   Maybe operator()(const BackUpSite& /*fault*/) const { return std::nullopt; }
   Maybe operator()(LoseSite fault) const { return off(fault); }
   Maybe operator()(LoseDisks fault) const { return off(std::move(fault)); }

@@ -139,12 +139,9 @@ struct Rot {
   std::uint32_t nodes = 1;
   bool restarts = false;  // at once, so that it reads its records before it has replaced them
 };
-// No fault, but an event that faults should meet: an operator at this site marks all stores, and
-// raises the cluster to the newest rules. The operator waits for a restore, and tries again if the
-// cluster refuses.
-struct RaiseRules {
-  SiteId site = 0;
-};
+// No fault, but an event that faults should meet: all servers are killed, and get a program that
+// raises the cluster version. Those that were running start again at once.
+struct Upgrade {};
 struct Block {  // nothing gets from any of these to any of those; the way back is not touched
   std::vector<ServerId> from;
   std::vector<ServerId> to;
@@ -184,7 +181,7 @@ struct Ambush {
 using Fault =
     std::variant<SetNetwork, Crash, Restart, RestartLoop, Pause, SlowCpu, SlowDisk, SlowLinks,
                  SetClock, JumpClock, CutSite, Block, Backup, Wipe, Rollback, FailDisk, LoseDisk,
-                 Ambush, Rot, RaiseRules, BackUpSite, LoseSite, DeclareGone, LoseDisks, Terminate,
+                 Ambush, Rot, Upgrade, BackUpSite, LoseSite, DeclareGone, LoseDisks, Terminate,
                  MoveLead, DropAnswers, ResetConnections>;
 
 // What ends it; nullopt for what has no end.

@@ -54,7 +54,7 @@ TEST(CollectionUsers, BeginBesideMessagesAfterARaiseFromVersion7) {
   options.rules = 7;
   options.has_message_users = options.has_tiny_log = true;
   const auto world = world_with_collections(test_cluster(3, 1, LocalProtocol::kSingle), options);
-  world->after(2s, [&world] { world->inject(RaiseRules{0}); });
+  world->after(2s, [&world] { world->inject(Upgrade{}); });
   expect_jobs_and_rest(*world);
 }
 

@@ -70,7 +70,7 @@ TEST(MessageUsers, BeginAfterARaiseFromVersion7) {
   WorldOptions options;
   options.rules = 7;
   const auto world = world_with_messages(test_cluster(3, 1, LocalProtocol::kSingle), options);
-  world->after(2s, [&world] { world->inject(RaiseRules{0}); });
+  world->after(2s, [&world] { world->inject(Upgrade{}); });
   expect_more_messages(*world);
 }
 

@@ -17,7 +17,6 @@ constexpr Duration kOperatorTick = 100ms;
 constexpr Duration kPatienceWithSite = 5s;
 constexpr Duration kMarkAgainAfter = 1s;
 constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
-constexpr std::uint64_t kTicksBetweenRaises = 40;
 
 void assign_addresses(ClusterConfig& config) {
   std::uint16_t port = 1024;
@@ -108,6 +107,10 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then, std::uint32_t 
     if (!completion.result || !result.ParseFromString(*completion.result)) return order(step, then);
     ++attempt_;
     for (const wire::OperatorTurn& one : result.page().turns()) turns_[one.key()] = one.turn();
+    if (result.epoch_id() == drafted_from_->keys->epoch_id &&
+        !Rules(result.rules()).is(drafted_under_)) {
+      return give_up_after_raise(result);
+    }
     then(result, completion.sequence);
   };
   world_.clients(site_).reconfigure(signed_here(step).SerializeAsString(), done);
@@ -154,6 +157,7 @@ void Reconfigurer::sign(const Bytes& change, std::uint64_t serial, Then then) {
 void Reconfigurer::begin(const Edit& edit, const std::set<Bytes>& absent) {
   readmits_ = false;
   drafted_from_ = world_.chain().epochs().back();
+  drafted_under_ = world_.checker().rules();
   epochs::Draft& draft = draft_.emplace(*drafted_from_);
   new_keys_.clear();
   site_keys_.clear();
@@ -191,7 +195,7 @@ std::optional<epochs::Proposal> Reconfigurer::make_proposal(const std::set<Bytes
     return Result<crypto::SitePublicKeyPtr>(key);
   });
   if (!next) return std::nullopt;
-  const auto versioned = epochs::with_version(chain.current(), *next, world_.checker().rules());
+  const auto versioned = epochs::with_version(chain.current(), *next, drafted_under_);
   Bytes change = epochs::encode_change(chain, serial_, &versioned.value(), absent);
   auto proposal =
       chain.read(epochs::sign_change(chain, std::move(change), *world_.keys().clients[0]));
@@ -234,9 +238,6 @@ void Reconfigurer::go_on() {
       random_.below(8) == 0) {
     return finish(progress_.ready, true);
   }
-  if (draws_ && random_.below(kTicksBetweenRaises) == 0 &&
-      !world_.corruption().deceives_clients(site_))
-    return try_to_raise();
   const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
   if (gives_up() || (has_listened && world_.now() >= proposed_at_ + patience_)) return give_up();
   if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
@@ -249,25 +250,6 @@ void Reconfigurer::go_on() {
         site_, member.key, request,
         [this, key = member.key](auto reply) { replies_[key] = std::move(reply); });
   }
-}
-
-// Under epoch recovery, the operator's site may answer only after a later change has readmitted it.
-void Reconfigurer::try_to_raise() {
-  phase_ = Phase::kOrdering;
-  const std::uint64_t attempt = ++attempt_;
-  world_.clients(site_).raise_rules(Rules::newest(), [this, attempt](const Result<Bytes>& result) {
-    if (attempt != attempt_) return;
-    ++attempt_;
-    phase_ = Phase::kPending;
-    if (!result || result->empty()) return;
-    world_.checker().violation("epochs: the cluster version is raised while a change is pending");
-  });
-  if (!world_.config().epoch_recovery) return;
-  world_.after(kPatienceWithSite, [this, attempt] {
-    if (attempt != attempt_) return;
-    ++attempt_;
-    phase_ = Phase::kPending;
-  });
 }
 
 void Reconfigurer::finish(const wire::AllReady& ready, bool is_early) {
@@ -321,13 +303,28 @@ void Reconfigurer::give_up() {
     return propose(std::move(*again));
   }
   probe<"change withdrawn">();
+  withdraw();
+}
+
+// The raise has withdrawn the change, unless this step has proposed it only afterwards.
+void Reconfigurer::give_up_after_raise(const wire::ChangeResult& result) {
+  drafted_under_ = Rules(result.rules());
+  serial_ = result.page().serial();
+  result.page().has_pending() || !result.page().proposals().empty() ? withdraw() : end_change();
+}
+
+void Reconfigurer::withdraw() {
   const Bytes withdrawal = epochs::encode_change(world_.chain(), serial_++, nullptr, {});
   sign(withdrawal, serial_, [this](const wire::ChangeResult& result, Sequence /*position*/) {
     if (result.page().has_pending())
       world_.checker().violation("operator: a withdrawal has failed");
-    for (const auto& key : new_keys_) world_.supervisor().dismiss(key->public_key());
-    phase_ = Phase::kIdle;
+    end_change();
   });
+}
+
+void Reconfigurer::end_change() {
+  for (const auto& key : new_keys_) world_.supervisor().dismiss(key->public_key());
+  phase_ = Phase::kIdle;
 }
 
 }  // namespace steward::sim

@@ -1,8 +1,8 @@
 // An operator who changes the configuration of a simulated cluster, one change after the other, as
 // `steward cluster` does. It lists members as absent or withdraws a change when it has waited too
-// long. Now and then it tries to finish a change early or to raise the cluster version meanwhile,
-// which the cluster has to refuse. If a change needs several operators, it acts for those of all
-// sites in turn.
+// long. Now and then it tries to finish a change early, which the cluster has to refuse. It gives
+// up a change that an upgrade has overtaken. If a change needs several operators, it acts for those
+// of all sites in turn.
 #pragma once
 
 #include <deque>
@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 
+#include "common/features.h"
 #include "protocol/epochs/draft.h"
 #include "protocol/epochs/progress.h"
 #include "sim/random.h"
@@ -60,10 +61,12 @@ class Reconfigurer {
   void propose(epochs::Proposal proposal);
   void follow(const wire::ChangeResult& result, Sequence position);
   void go_on();
-  void try_to_raise();
   void finish(const wire::AllReady& ready, bool is_early);
   bool may_be_absent(const epochs::Member& member) const;
   void give_up();
+  void give_up_after_raise(const wire::ChangeResult& result);
+  void withdraw();
+  void end_change();
   bool go_on_without(const std::set<Bytes>& absent);
 
   World& world_;
@@ -80,6 +83,7 @@ class Reconfigurer {
   std::uint64_t serial_ = 0;              // the cluster's
   std::map<Bytes, std::uint64_t> turns_;  // of the operators
   epochs::EpochPtr drafted_from_;
+  Rules drafted_under_ = Rules::newest();
   std::optional<epochs::Draft> draft_;
   std::map<SiteId, crypto::SitePublicKeyPtr> site_keys_;  // that were dealt for the draft
   std::vector<std::shared_ptr<const crypto::Signer>> new_keys_;

@@ -71,8 +71,9 @@ Bytes operators_command(std::initializer_list<const char*> words) {
 }  // namespace
 
 RestoredStart::RestoredStart(const Environment& environment, SiteClients& clients,
-                             bool may_be_ended, std::optional<Random> earlier_use, Hooks hooks)
-    : env_(environment), clients_(clients), may_be_ended_(may_be_ended), hooks_(std::move(hooks)) {
+                             bool may_be_ended, std::optional<Random> earlier_use,
+                             std::function<void()> done)
+    : env_(environment), clients_(clients), may_be_ended_(may_be_ended), done_(std::move(done)) {
   std::vector<wire::Update> history = old_history(env_.config);
   const NewStateMachine new_service = [&env = env_] {
     return env.new_state_machine(env.config, *env.keys.directory, 0);
@@ -117,7 +118,6 @@ void RestoredStart::add_earlier_use(Random& random,
     add_update(operators_command({"SET", "c0", "1"}));
     add_update(operators_command({"DEL", "c0"}));
   }
-  if (!env_.checker.rules().has(Feature::kRestoreIntoEmptyStore)) add_raise();
   if (env_.checker.rules().has(Feature::kChosenRestoreRules) && sometimes()) {
     add_rules_to_choose(sometimes());
   }
@@ -162,15 +162,6 @@ void RestoredStart::add_update(const Bytes& request) {
   });
 }
 
-void RestoredStart::add_raise() {
-  actions_.emplace_back([this] {
-    hooks_.before_raise();
-    clients_.raise_rules(Rules::newest(), [this](const Result<Bytes>& result) {
-      go_on(result.ok() && (clients_.is_deceived() || !result->empty()));
-    });
-  });
-}
-
 void RestoredStart::add_step(const wire::RestoreStep& step) {
   actions_.emplace_back([this, step, choice = takes_snapshots_rules_] {
     wire::RestoreStep sent = step;
@@ -185,7 +176,7 @@ void RestoredStart::add_step(const wire::RestoreStep& step) {
   });
 }
 
-void RestoredStart::act() { actions_.empty() ? hooks_.done() : actions_.front()(); }
+void RestoredStart::act() { actions_.empty() ? done_() : actions_.front()(); }
 
 void RestoredStart::go_on(bool is_finished) {
   if (is_finished) actions_.pop_front();
@@ -209,7 +200,7 @@ void RestoredStart::on_step_result(const wire::RestoreStep& step, const Bytes& r
     env_.checker.violation("restore: the cluster refuses a step: " + progress.error() +
                            progress.obstacle());
   }
-  hooks_.done();
+  done_();
 }
 
 }  // namespace steward::sim

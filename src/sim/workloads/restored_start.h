@@ -15,15 +15,10 @@ namespace steward::sim {
 
 class RestoredStart {
  public:
-  struct Hooks {
-    std::function<void()> before_raise;
-    std::function<void()> done;
-  };
-
   // `may_be_ended`: other clients write meanwhile, or the operator's whole site lies.
   // `earlier_use` draws what the operator does first.
   RestoredStart(const Environment& environment, SiteClients& clients, bool may_be_ended,
-                std::optional<Random> earlier_use, Hooks hooks);
+                std::optional<Random> earlier_use, std::function<void()> done);
 
   void start() { act(); }
   void expect_end() { may_be_ended_ = true; }
@@ -35,7 +30,6 @@ class RestoredStart {
   void add_earlier_use(Random& random, const std::deque<wire::RestoreStep>& other_steps);
   void add_rules_to_choose(bool takes_snapshots);
   void add_update(const Bytes& request);
-  void add_raise();
   void add_step(const wire::RestoreStep& step);
   void act();
   void go_on(bool is_finished);
@@ -44,7 +38,7 @@ class RestoredStart {
   const Environment& env_;
   SiteClients& clients_;
   bool may_be_ended_;
-  const Hooks hooks_;
+  const std::function<void()> done_;
   std::deque<Action> actions_;
   std::optional<bool> takes_snapshots_rules_;  // It is empty unless the operator chooses.
   std::uint64_t seen_rules_version_ = 0;

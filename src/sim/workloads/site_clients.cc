@@ -421,15 +421,6 @@ void SiteClients::await_signal(wire::SignalWait wait, Completed completed) {
   perform(clients_.front(), std::move(output));
 }
 
-void SiteClients::raise_rules(Rules rules, Done done) {
-  const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, with_result(std::move(done)), env_.events.now()};
-  client::Output output;
-  clients_.front().raise_rules(rules.number(), watch_.chain().current().id(), token,
-                               workload_.deadline, output);
-  perform(clients_.front(), std::move(output));
-}
-
 void SiteClients::restore(Bytes step, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
   asked_[token] = {{}, false, with_result(std::move(done)), env_.events.now()};

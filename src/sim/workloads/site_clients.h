@@ -83,7 +83,6 @@ class SiteClients {
   // Writers are dealt out to the processes in turn.
   void submit_as(std::size_t writer, Bytes payload, Duration deadline, Done done);
   void query(Bytes payload, Done done);
-  void raise_rules(Rules rules, Done done);
   void restore(Bytes step, Done done);
   using Completed = std::function<void(const client::Completion& completion)>;
   void reconfigure(Bytes step, Completed completed);
