@@ -247,10 +247,11 @@ def upgrade(fleet: Fleet) -> None:
         machine.follow(section.block("apt install"))
         machine.run(f"rm {fleet.package.name}")
     fleet.check()
-    said = fleet.operator.run("steward status")
-    expect(f" {old} " not in said, f"the package has not restarted every server:\n{said}")
-    fleet.operator.follow(section.block("--raise"))
-    fleet.check()
+    said = fleet.operator.follow(section.block("steward rules"))
+    expect(old not in said.split(), f"the package has not restarted every server:\n{said}")
+    count = len(fleet.members())
+    expect(re.search(rf"^{count} of {count} servers follow rules (\d+); the newest are \1$", said, re.M)
+           is not None, f"not every server has raised the cluster version:\n{said}")
     replace(fleet)
 
 
