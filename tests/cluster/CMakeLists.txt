@@ -18,7 +18,7 @@ add_executable(example_configuration ${PROJECT_SOURCE_DIR}/examples/configuratio
 target_link_libraries(example_configuration PRIVATE steward::client)
 add_executable(watching_client watching_client.cc)
 target_link_libraries(watching_client PRIVATE steward::client)
-add_executable(library_client ../releases/library_client.cc)
+add_executable(library_client library_client.cc)
 target_link_libraries(library_client PRIVATE steward::client)
 add_executable(request_client request_client.cc)
 target_link_libraries(request_client PRIVATE steward::client)

@@ -1,10 +1,10 @@
 # The two promises to users of earlier releases: their programs work, and their data opens.
 # README.md describes the files. Each test chooses free ports, so they may run side by side.
 
-# fixture_test(NAME CLASS RELEASE KIND): one class of stored_data_test.py on one archive.
-function(fixture_test name class release kind)
+# fixture_test(NAME SCRIPT CLASS RELEASE KIND): one class of SCRIPT_test.py on one archive.
+function(fixture_test name script class release kind)
   add_test(NAME releases.${name}_${release}_${kind}
-    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/stored_data_test.py -v ${class})
+    COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py -v ${class})
   set_tests_properties(releases.${name}_${release}_${kind} PROPERTIES
     LABELS ci
     TIMEOUT 300
@@ -15,7 +15,7 @@ endfunction()
 
 foreach(release bd0ce17 0e40f3d 201b8b6 8f00321 fb8c4bc)
   foreach(kind composed steward accountability)
-    fixture_test(data StoredData ${release} ${kind})
+    fixture_test(data stored_data StoredData ${release} ${kind})
   endforeach()
 endforeach()
 
@@ -31,16 +31,18 @@ add_test(NAME releases.program_fb8c4bc COMMAND program_fb8c4bc)
 set_tests_properties(releases.program_fb8c4bc PROPERTIES LABELS quick TIMEOUT 300)
 
 foreach(release 201b8b6 8f00321 fb8c4bc)
-  fixture_test(data StoredData ${release} epochs)
-  fixture_test(snapshot Snapshot ${release} epochs)
-  fixture_test(snapshot Snapshot ${release} accountability)
+  fixture_test(data stored_data StoredData ${release} epochs)
+  fixture_test(snapshot stored_data Snapshot ${release} epochs)
+  fixture_test(snapshot stored_data Snapshot ${release} accountability)
 endforeach()
-fixture_test(files SavedFiles fb8c4bc accountability)
+fixture_test(files stored_data SavedFiles fb8c4bc accountability)
 # The quick tier opens the data of the first release and of the last.
 set_tests_properties(releases.data_bd0ce17_accountability releases.data_fb8c4bc_accountability
   PROPERTIES LABELS quick)
 
-# rolling_upgrade_test.py compiles this by itself, once for each version. The target gives
-# clang-tidy a command for the file.
-add_executable(releases_library_client EXCLUDE_FROM_ALL library_client.cc)
-target_link_libraries(releases_library_client PRIVATE steward_options steward::client)
+foreach(kind 0-accountability 1-steward 2-composed 3-trusted 4-composed 5-paxos 6-accountability
+             7-composed 8-accountability 9-composed 9-steward 9-trusted 9-pending)
+  fixture_test(data killed_cluster Upgrade killed ${kind})
+endforeach()
+fixture_test(late_servers killed_cluster LateServers killed 8-accountability)
+fixture_test(late_site killed_cluster LateSite killed 7-composed)

@@ -2,6 +2,7 @@
 fixture is opened. Only a watch changes the state."""
 
 import hashlib
+import io
 import json
 import re
 import subprocess
@@ -88,6 +89,21 @@ def values(cluster: ReleaseCluster, site: int, database: str = "0") -> dict[str,
             for key, value in zip(some, redis.command("MGET", *some)):
                 found[repr(key)] = summary(collection(redis, key) if value is None else value)
         return found
+
+
+def stored_values(cluster: ReleaseCluster, server: ServerId) -> dict[str, Optional[str]]:
+    """The keys in the directory of a stopped server, and the values of those that hold strings."""
+    commands = io.BytesIO(cluster.stored_commands(*server))
+    found: dict[str, Optional[str]] = {}
+    while count := commands.readline()[1:]:
+        words = [commands.read(int(commands.readline()[1:]) + 2)[:-2] for _ in range(int(count))]
+        if words[0] == b"SET":
+            found[repr(words[1])] = summary(words[2])
+        elif words[0] == b"RENAME":  # A collection is built under another name.
+            found[repr(words[2])] = found.pop(repr(words[1]))
+        elif words[0] != b"ECHO":  # These mark the beginning and the end of a backup.
+            found.setdefault(repr(words[1]), None)
+    return found
 
 
 def deadlines(cluster: ReleaseCluster, site: int) -> dict[str, int]:

@@ -13,7 +13,6 @@ test pass.
 import argparse
 import tempfile
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any, Optional
 
 import answers

@@ -1,5 +1,5 @@
-// A program that follows the manual of release fb8c4bc. It is frozen: if it stops compiling or
-// passing, change the headers back, not this file.
+// A program that follows the manual of release fb8c4bc. It is recompiled against today's headers:
+// if it stops compiling or passing, change the headers back, not this file.
 //
 //   program_fb8c4bc                checks the headers and a cluster file
 //   program_fb8c4bc CLUSTER KEYS   also watches a prefix, writes a key and reads it

@@ -1,8 +1,10 @@
-"""A cluster whose processes may be of different versions, and whose files can be archived."""
+"""A cluster that the programs of several releases run, and whose files can be archived."""
 
 import json
+import os
 import re
 import signal
+import subprocess
 import sys
 import tarfile
 from pathlib import Path
@@ -11,19 +13,20 @@ from typing import Any, Optional
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tools"), str(ROOT / "tests" / "cluster")]
 
-from changing_cluster import ChangingCluster, new_address  # type: ignore[import]  # noqa: E402
+from changing_cluster import ChangingCluster  # type: ignore[import]  # noqa: E402
 from cluster_case import PATIENCE_S, Writer, wait_for  # type: ignore[import]  # noqa: E402
 from demolib.cluster import ClusterError, free_ports  # noqa: E402
 from demolib.resp import Redis, ReplyError  # noqa: E402
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
+OWN_NETWORK = "STEWARD_TEST_HAS_OWN_NETWORK"
 
 Json = dict[str, Any]
 ServerId = tuple[int, int]
 
 
 class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
-    """`steward` is the program for subcommands, and for processes that are given no other."""
+    """Subcommands and new processes use the program `steward`, which a test may replace."""
 
     @classmethod
     def unpack(cls, steward: str, archive: Path, directory: Path) -> tuple["ReleaseCluster", Json]:
@@ -66,32 +69,36 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
         text = port.sub(lambda match: f"{match[1]}{ports.pop()}", text)
         self.file.write_text(text)
 
-    def start_servers(self, program: Optional[str] = None) -> None:
-        for site in range(len(self.sites)):
-            for server in range(self.servers_at(site)):
-                self.start_member(site, server, program or self.steward)
+    def all_servers(self) -> list[ServerId]:
+        return [(site, server) for site in range(len(self.sites))
+                for server in range(self.servers_at(site))]
 
-    def start_member(self, site: int, server: int, program: str) -> None:
-        """Starts a server with `program`, or a trusted node with the one beside it."""
-        node = (str(Path(program).with_name("steward-trusted")),)
-        self.start_server(site, server,
-                          node if self.is_trusted_node(site, server) else (program, "server"))
+    def holders(self) -> list[ServerId]:
+        """All servers but the trusted nodes, which hold no state."""
+        return [one for one in self.all_servers() if not self.is_trusted_node(*one)]
+
+    def live_servers(self) -> list[ServerId]:
+        """Servers that were never started are left out too."""
+        return [(site, server) for site, server in super().live_servers()
+                if f"server-{site}.{server}" in self._processes]
+
+    def start_servers(self, servers: Optional[list[ServerId]] = None) -> None:
+        for server in self.all_servers() if servers is None else servers:
+            self.start_server(*server)
 
     def start_gateways(self) -> None:
         """Starts the gateway of each site."""
         for site in range(len(self.sites)):
             self.start_site_gateway(site)
 
-    def start_site_gateway(self, site: int, program: Optional[str] = None) -> None:
+    def start_site_gateway(self, site: int) -> None:
         client = f"gateway-{self.sites[site]}"
-        self.start_gateway_of(client, site, self.gateway_ports[site], program)
+        self.start_gateway_of(client, site, self.gateway_ports[site])
 
-    def start_gateway_of(self, client: str, site: int, port: int,
-                         program: Optional[str] = None) -> None:
+    def start_gateway_of(self, client: str, site: int, port: int) -> None:
         """Starts a gateway with the key of `client`, and returns when it listens."""
         self._spawn(client, "gateway", "--keys", str(self.folder(f"client-{client}")),
-                    "--site", str(site), "--client", client, "--port", str(port),
-                    program=(program or self.steward, "gateway"))
+                    "--site", str(site), "--client", client, "--port", str(port))
         self._expected_dead.discard(client)
 
         def listens() -> bool:
@@ -116,11 +123,6 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
         self.run_as("operator", "backup", "--data", str(self.data(site, server)), "--out", str(copy),
                     timeout_s=PATIENCE_S)
         return Path(copy).read_bytes()
-
-    def holders(self) -> list[ServerId]:
-        """All servers but the trusted nodes, which hold no state."""
-        return [(site, server) for site in range(len(self.sites))
-                for server in range(self.servers_at(site)) if not self.is_trusted_node(site, server)]
 
     def reports(self) -> dict[ServerId, Json]:
         """What `steward status --json` says of each server that answers. Unlike status(), this
@@ -163,13 +165,26 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
             error.add_note("\n".join(f"{server}: {state}" for server, state in states.items()))
             raise
 
-    def raise_rules(self) -> None:
-        """Raises the rules to the newest that `steward` knows, and waits for all servers."""
-        newest = int(re.findall(r"the newest are (\d+)", self.rules())[0])
-        self.rules("--raise")
-        wait_for(f"all servers follow rules {newest}",
-                 lambda: [one["rules"] for one in self.reports().values()]
-                 == [newest] * len(self.live_servers()))
+    def wait_upgraded(self) -> None:
+        """Waits until all running servers have raised the cluster version to that of `steward`, and
+        have moved their data to records."""
+        def upgraded() -> bool:
+            reports = self.reports()
+            if set(reports) != set(self.live_servers()):
+                return False
+            newest = int(re.findall(r"the newest are (\d+)", self.rules())[0])
+            return all(one["rules"] == newest and not one["unmoved_bytes"]
+                       for one in reports.values())
+
+        wait_for("all running servers are upgraded", upgraded)
+
+
+def enter_own_network() -> None:
+    """Runs this script again in a network namespace, for a cluster whose ports cannot be changed."""
+    if OWN_NETWORK not in os.environ:
+        os.environ[OWN_NETWORK] = "yes"
+        os.execvp("unshare", ["unshare", "--map-root-user", "--net", sys.executable, "-B", *sys.argv])
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
 def connect(port: int, user: Optional[str] = None) -> Redis:
@@ -181,4 +196,5 @@ def connect(port: int, user: Optional[str] = None) -> Redis:
 
 
 __all__ = ["ClusterError", "FIXTURES", "Json", "PATIENCE_S", "ROOT", "Redis", "ReleaseCluster",
-           "ReplyError", "ServerId", "Writer", "connect", "free_ports", "new_address", "wait_for"]
+           "ReplyError", "ServerId", "Writer", "connect", "enter_own_network", "free_ports",
+           "wait_for"]

@@ -1,36 +1,33 @@
-"""Stored data opens, whole: today's program starts on data directories that a release wrote, and
-gives the answers that the release gave. It still does after the rules are raised under load, and
-after a restart. A snapshot that the release took is restored into a new cluster, and so are its
-backup as Redis commands and its saved rules.
+"""Stored data opens, whole: today's program replays the data directories that a release wrote to
+the state that the release had. The servers then raise the cluster version under load, and give the
+answers that the release gave, also after a restart. A snapshot that the release took is restored
+into a new cluster, and so are its backup as Redis commands and its saved rules.
 
   STEWARD=PROGRAM FIXTURE=0e40f3d-steward python3 stored_data_test.py StoredData
   STEWARD=PROGRAM FIXTURE=201b8b6-epochs python3 stored_data_test.py Snapshot
   STEWARD=PROGRAM FIXTURE=fb8c4bc-accountability python3 stored_data_test.py SavedFiles
 
 For the data of 0.4 and later, WATCHER names watcher.cc, compiled against today's library.
-SHOP names program_fb8c4bc, which then uses each raised cluster.
+SHOP names program_fb8c4bc, which then uses each upgraded cluster.
 """
 
 import hashlib
 import json
 import os
 import re
-import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 import answers
 from release_cluster import (FIXTURES, PATIENCE_S, ClusterError, ReleaseCluster, ReplyError, Writer,
-                             connect)
+                             connect, enter_own_network, wait_for)
 
 # From these rules on, what a user writes after reading a tainted value is labelled "exposed".
 EXPOSURE_RULES = 6
-CLOCK_REPORTS = "server.clock: reported"
-MOST_STARTS = 10
-OWN_NETWORK = "STEWARD_TEST_HAS_OWN_NETWORK"
+# A raise from below these rules discards a regenerated state.
+LASTING_REGENERATION_RULES = 8
 
 
 def restricted(now, then):
@@ -135,41 +132,46 @@ class SavedFiles(FixtureCase):
 
 
 class StoredData(FixtureCase):
-    def start(self, state):
-        """Starts all processes. Every server must reach exactly this state.
+    def check_backup_of_stopped_server(self):
+        stored = answers.stored_values(self.cluster, self.cluster.holders()[0])
+        self.assertEqual(stored.keys(), self.record["values"].keys())
+        strings = {key: value for key, value in stored.items() if value is not None}
+        self.assertEqual(strings, {key: self.record["values"][key] for key in strings})
 
-        A server that catches up may pass through a state with a key whose deadline is long past.
-        It then reports its clock, and the cluster orders that report sooner or later. Such a start
-        is repeated from the same files."""
-        directory, copy = self.cluster.directory, self.new_directory() / "copy"
-        shutil.copytree(directory, copy)
-        for _ in range(MOST_STARTS):
-            self.cluster.start_servers()
-            self.cluster.wait_connected()
-            reports = self.cluster.wait_equal(state["sequence"]).values()
-            clock_reports = sum(one["counters"].get(CLOCK_REPORTS, 0) for one in reports)
-            for report in reports:
-                if not 0 < report["updates_executed"] - state["updates_executed"] <= clock_reports:
-                    self.assert_same(report, state)
-            if clock_reports == 0:
-                self.cluster.start_gateways()
-                return
-            self.cluster.stop()
-            shutil.rmtree(directory)
-            shutil.copytree(copy, directory)
-        self.fail(f"a server reported its clock in each of {MOST_STARTS} starts")
+    def check_replayed_state(self):
+        """Each server that ran until the end replays to exactly the recorded state. Only half of a
+        site runs at a time, which is too few to raise the version."""
+        cluster = self.cluster
+        servers = [(site, server) for site, server in cluster.holders()
+                   if f"{site}.{server}" in self.record["checkpoints"]]
+        for half in 0, 1:
+            started = [one for one in servers if one[1] % 2 == half]
+            cluster.start_servers(started)
+            reports = wait_for("the servers answer",
+                               lambda: len(now := cluster.reports()) == len(started) and now)
+            for report in reports.values():
+                self.assert_same(report, self.record["state"])
+            cluster.stop()
+
+    def restart(self):
+        """Every server must reach exactly the state that it had."""
+        state = answers.state(self.cluster.wait_equal())
+        self.cluster.stop()
+        self.cluster.start_servers()
+        self.cluster.wait_connected()
+        for report in self.cluster.wait_equal(state["sequence"]).values():
+            self.assert_same(report, state)
+        self.cluster.start_gateways()
 
     def account(self):
         return answers.account(self.cluster, list(self.record["account"]["explain"]))
 
     def check_as_released(self):
-        self.check_values()
         fields = answers.field_names(self.cluster.health()[1])
         self.assertEqual(set(self.record["status_fields"]) - fields, set())
         if "history" in self.record:
             self.assert_same(answers.history(self.cluster), self.record["history"])
-        if "account" in self.record:
-            self.assert_same(self.account(), self.record["account"])
+        if "account" in self.record and self.record["rules"] >= LASTING_REGENERATION_RULES:
             self.assertEqual(answers.values(self.cluster, 0, "clean"), self.record["clean_values"])
         if "acl" in self.record:
             self.assert_same(self.cluster.ask("acl list"), self.record["acl"])
@@ -224,34 +226,35 @@ class StoredData(FixtureCase):
         self.cluster.graph("adopt", *keep_exposed, made["digest"])
         self.assertEqual(answers.values(self.cluster, 0), self.record["clean_values"])
 
-    def raise_under_load(self):
+    def upgrade_under_load(self):
+        """The clients write before any server runs, so their first updates wait for the raise."""
+        self.cluster.start_gateways()
         writers = [Writer(port, f"{answers.LOAD_PREFIX}{site}")
                    for site, port in enumerate(self.cluster.gateway_ports)]
         try:
-            for writer in writers:
-                writer.wait_progress(2)
-            self.cluster.raise_rules()
+            self.cluster.start_servers()
             for writer in writers:
                 writer.wait_progress(3)
         finally:
             for writer in writers:
                 writer.stop()
+        self.cluster.wait_upgraded()
+        self.cluster.wait_connected()
         return writers
 
-    def test_it_opens_and_survives_a_raise_and_a_restart(self):
-        self.start(self.record["state"])
-        self.check_as_released()
+    def test_it_opens_and_survives_the_upgrade_and_a_restart(self):
+        self.check_backup_of_stopped_server()
+        self.check_replayed_state()
 
-        writers = self.raise_under_load()
+        writers = self.upgrade_under_load()
         self.cluster.wait_equal()
+        self.check_as_released()
         self.check_after_raise(writers)
         if "history" in self.record:
             self.cluster.change("client add", "later")
             self.cluster.wait_settled(self.record["state"]["epoch"] + 1)
 
-        state = answers.state(self.cluster.wait_equal())
-        self.cluster.stop()
-        self.start(state)
+        self.restart()
         self.check_after_raise(writers)
         if "changes" in self.record:
             self.check_messages()
@@ -265,11 +268,6 @@ class StoredData(FixtureCase):
 
 
 if __name__ == "__main__":
-    # The ports of this kind cannot be changed, so it runs in a network namespace of its own.
     if os.environ["FIXTURE"].endswith("-epochs"):
-        if OWN_NETWORK not in os.environ:
-            os.environ[OWN_NETWORK] = "yes"
-            os.execvp("unshare", ["unshare", "--map-root-user", "--net", sys.executable, "-B",
-                                  *sys.argv])
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        enter_own_network()
     unittest.main()

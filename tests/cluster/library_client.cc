@@ -1,5 +1,4 @@
-// Sends commands through steward::Client, for rolling_upgrade_test.py, which compiles it against
-// the library of each version. It may therefore use only what release 0e40f3d offers.
+// Sends commands through steward::Client.
 //
 //   library_client CLUSTER KEYS NAME SITE
 //
