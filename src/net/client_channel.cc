@@ -7,6 +7,7 @@
 namespace steward::net {
 
 bool is_refusal(const std::string& reason) { return reason.starts_with(kRefused); }
+bool is_other_version(const std::string& reason) { return reason.starts_with(kOtherVersion); }
 
 class ClientChannel::Impl final : private Dialer::Owner {
  public:

@@ -40,6 +40,8 @@ struct ClientChannelCallbacks {
 
 // Whether this reason of `on_down` says that the server has not accepted the own key.
 bool is_refusal(const std::string& reason);
+// Whether it says that the server has another cluster version. That server has proven no key.
+bool is_other_version(const std::string& reason);
 
 // Connects, and again after every loss, with a pause that grows from 50 ms to 2 s, or is up to
 // 10 s if the server has no room (no_room.h). Everything, construction and destruction too, on the

@@ -3,6 +3,9 @@
 #include <gtest/gtest.h>
 #include <linux/filter.h>
 #include <openssl/ssl.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include <array>
 #include <atomic>
@@ -112,6 +115,27 @@ TEST(ClientChannel, AnotherServerThanExpectedIsRefused) {
   EXPECT_EQ(client.ups, 0);
   EXPECT_NE(client.reasons.front().find("key of the other side"), std::string::npos)
       << client.reasons.front();
+}
+
+TEST(ClientChannel, SaysThatAServerHasAnotherClusterVersion) {
+  RawSocket older;
+  ClientChannelOptions options;
+  options.host = "127.0.0.1";
+  options.port = older.bind_to_free_port();
+  older.listen();
+  options.server_key = Bytes(kSeedBytes, 'k');
+  options.seed = Bytes(kSeedBytes, 's');
+  TestClient client(options);
+  pollfd dialled{older.fd(), POLLIN, 0};
+  ASSERT_TRUE(client.eventually([&] { return ::poll(&dialled, 1, 0) == 1; }));
+  const int accepted = ::accept(older.fd(), nullptr, nullptr);
+  // This is the TLS record with the fatal alert no_application_protocol.
+  const std::array<unsigned char, 7> alert = {21, 3, 3, 0, 2, 2, 120};
+  EXPECT_EQ(::send(accepted, alert.data(), alert.size(), MSG_NOSIGNAL), 7);
+  const bool has_failed = client.eventually([&] { return !client.reasons.empty(); });
+  ::close(accepted);
+  ASSERT_TRUE(has_failed);
+  EXPECT_TRUE(is_other_version(client.reasons.front())) << client.reasons.front();
 }
 
 TEST(ClientChannel, SaysWhyAndComesBackWhenTheServerDoes) {

@@ -30,7 +30,7 @@ std::string describe(const SocketError& error) {
 }
 
 // The side that accepts finds no common protocol, and tells the other one with an alert.
-bool is_other_version(const SocketError& error) {
+bool has_no_common_protocol(const SocketError& error) {
   if (error.category() != asio::error::get_ssl_category()) return false;
   const int reason = ERR_GET_REASON(static_cast<unsigned long>(error.value()));
   return reason == SSL_R_NO_APPLICATION_PROTOCOL ||
@@ -92,9 +92,8 @@ void Connection::on_handshake(const SocketError& error) {
   if (error && SSL_get_verify_result(stream_.native_handle()) != X509_V_OK) {
     return fail("the key of the other side is not one that belongs there");
   }
-  if (is_other_version(error)) {
-    return fail("the other side runs a release with another cluster version than " +
-                std::to_string(kNewestRules) +
+  if (has_no_common_protocol(error)) {
+    return fail(std::string(kOtherVersion) + " than " + std::to_string(kNewestRules) +
                 ": stop Steward on all machines, and install the same release on each");
   }
   if (error) return fail("no TLS handshake: " + describe(error));

@@ -32,6 +32,9 @@ using FramePtr = std::shared_ptr<const Bytes>;
 
 // The reason for the end of a connection begins with this if the other side did not admit us.
 inline constexpr std::string_view kRefused = "we were refused, as if our key were not listed there";
+// It begins with this if the other side's protocol has the name of another cluster version.
+inline constexpr std::string_view kOtherVersion =
+    "the other side runs a release with another cluster version";
 
 // What one peer has cost so far; read from any thread. Bytes are those of the socket, TLS included.
 struct Traffic {

@@ -12,9 +12,11 @@
 namespace steward::net {
 namespace {
 
+constexpr BytesView kProtocolPrefix = "steward/";
+
 // A server of another cluster version would execute updates differently, so the name of the
 // protocol carries the version. Releases before 0.6 call theirs "steward/1".
-Bytes protocol_name() { return "steward/" + std::to_string(kNewestRules); }
+Bytes protocol_name() { return Bytes(kProtocolPrefix) + std::to_string(kNewestRules); }
 
 // This is the form of the ALPN extension.
 BytesView protocol_list() {
@@ -95,7 +97,12 @@ int select_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
       SSL_select_next_proto(&chosen, out_size, data(protocol_list()),
                             static_cast<unsigned int>(protocol_list().size()), in, in_size);
   *out = chosen;
-  return found == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_ALERT_FATAL;
+  if (found == OPENSSL_NPN_NEGOTIATED) return SSL_TLSEXT_ERR_OK;
+  // Both sides take the alert to mean another cluster version. A browser or a port scanner is
+  // therefore refused later, like a client that names no protocol.
+  const BytesView offered(reinterpret_cast<const char*>(in), in_size);
+  return offered.find(kProtocolPrefix) == BytesView::npos ? SSL_TLSEXT_ERR_NOACK
+                                                          : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
 bool restrict_protocol(SSL_CTX* context) {

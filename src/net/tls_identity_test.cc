@@ -114,12 +114,14 @@ TEST_F(StrangeClient, WithOldTlsIsRefused) {
   EXPECT_FALSE(handshake.server_done);
 }
 
-TEST_F(StrangeClient, WithAnotherProtocolIsRefused) {
+TEST_F(StrangeClient, WithAnotherProtocolHasProvenNothingAndIsNotTakenForAnotherRelease) {
+  const auto ours = context(TlsRole::kClient, kClientSeed, only(key_of(kServerSeed)));
+  SSL* session = ours->new_session();
   const unsigned char protocol[] = "\x08http/1.1";
-  ASSERT_EQ(SSL_CTX_set_alpn_protos(context_, protocol, 9), 0);
-  const Handshake handshake(SSL_new(context_), server_->new_session());
-  EXPECT_FALSE(handshake.client_done);
-  EXPECT_FALSE(handshake.server_done);
+  ASSERT_EQ(SSL_set_alpn_protos(session, protocol, 9), 0);
+  const Handshake handshake(session, server_->new_session());
+  EXPECT_TRUE(handshake.server_done) << "the alert would say that it has another cluster version";
+  EXPECT_EQ(proven_key(handshake.server()), std::nullopt);
 }
 
 TEST_F(StrangeClient, OfRelease05IsRefusedThoughItsKeyIsKnown) {

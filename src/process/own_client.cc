@@ -1,6 +1,8 @@
 #include "process/own_client.h"
 
 #include <algorithm>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -42,6 +44,22 @@ bool ask_refusing_members(const connect::ServerPoll& poll, OwnClient& client) {
   return has_grown;
 }
 
+// A few servers must not be able to make every command advise a stop of the cluster.
+Status check_versions(const connect::ServerPoll& poll, const epochs::Epoch& epoch) {
+  std::set<Bytes> usable;
+  std::string mismatch;
+  for (const epochs::Member& member : epoch.members()) {
+    const std::string failure = poll.peer(member).failure.value_or("");
+    if (!net::is_other_version(failure)) {
+      usable.insert(member.key);
+    } else if (mismatch.empty()) {
+      mismatch = "server " + member.label() + " refuses this command: " + failure;
+    }
+  }
+  if (mismatch.empty() || epoch.is_quorum(usable)) return {};
+  return Error{ErrorCode::kUnavailable, mismatch};
+}
+
 }  // namespace
 
 Result<OwnClient> load_client(const std::string& cluster_file, const std::string& keys,
@@ -71,6 +89,7 @@ void follow_cluster(OwnClient& client) {
   for (bool has_grown = true; has_grown && !epochs::disabled_since(client.chain, key);) {
     connect::ServerPoll poll(*client.signer);
     poll.follow(client.chain);
+    client.version_status = check_versions(poll, client.chain.current());
     has_grown = ask_refusing_members(poll, client);
   }
   (void)client.files.save(client.chain);

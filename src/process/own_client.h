@@ -14,6 +14,8 @@ struct OwnClient {
   ChainFiles files;
   epochs::Chain chain;
   std::shared_ptr<const crypto::Ed25519Signer> signer;
+  // follow_cluster() sets this error if servers of another cluster version leave no quorum.
+  Status version_status = {};
 
   const ClusterConfig& config() const { return chain.current().config; }
   const crypto::KeyDirectory& keys() const { return *chain.current().keys; }

@@ -7,6 +7,7 @@
 #include "client/connect/server_poll.h"
 #include "process/chain_file.h"
 #include "process/options.h"
+#include "process/output.h"
 #include "process/server_names.h"
 #include "protocol/epochs/disabled_clients.h"
 
@@ -36,6 +37,8 @@ Result<std::shared_ptr<const process::OwnClient>> own_client(const OperatorOptio
                                   process::make_unlock(options.unlock));
   if (!own) return own.error();
   process::follow_cluster(*own);
+  // The command goes on, because it may only need the remaining servers.
+  if (!own->version_status) process::remark("steward: {}\n", own->version_status.error().message);
   const Status usable = epochs::check_not_disabled(own->chain.current(), own->signer->public_key());
   if (!usable) return usable.error();
   return options.loaded = std::make_shared<process::OwnClient>(std::move(*own));

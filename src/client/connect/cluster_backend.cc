@@ -227,9 +227,9 @@ class ClusterBackend::Impl {
   client::Token last_token_ = 0;
   std::chrono::steady_clock::time_point next_look_;  // whether the rules have been raised
   std::uint64_t malformed_ = 0;
-  std::map<ServerIndex, bool> reached_;      // as the log has it
-  std::set<ServerIndex> accused_;            // likewise
-  std::map<ServerIndex, std::string> full_;  // why these servers have refused the last attempt
+  std::map<ServerIndex, bool> reached_;          // as the log has it
+  std::set<ServerIndex> accused_;                // likewise
+  std::map<ServerIndex, std::string> refusals_;  // of the last attempt to reach each server
 };
 
 Status ClusterBackend::Impl::connect() {
@@ -276,17 +276,17 @@ Status ClusterBackend::Impl::connect() {
 
 // Says when a server comes and when it goes, not each attempt to reach it.
 void ClusterBackend::Impl::note_reach(ServerIndex server, bool reached, const std::string& reason) {
-  const bool was_full = full_.erase(server) > 0;
-  const bool is_full = net::is_no_room(reason);
-  if (is_full) full_[server] = reason;
+  const bool has_refused = refusals_.erase(server) > 0;
+  const bool refuses = net::is_no_room(reason) || net::is_other_version(reason);
+  if (refuses) refusals_[server] = reason;
   const auto [known, first] = reached_.emplace(server, reached);
-  if (!first && known->second == reached && was_full == is_full) return;
+  if (!first && known->second == reached && has_refused == refuses) return;
   known->second = reached;
   const std::string name =
       wire::server_label(options_.config, *options_.directory, servers_[server]);
   if (reached) return log::info("connected to server {}", name);
   log::warning("server {} {}, trying on: {}", name,
-               is_full ? "refuses this client" : "cannot be reached", reason);
+               refuses ? "refuses this client" : "cannot be reached", reason);
 }
 
 void ClusterBackend::Impl::on_frame(ServerIndex server, const Bytes& frame) {
@@ -375,7 +375,7 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
   channels_.clear();
   held_.clear();
   reached_.clear();
-  full_.clear();
+  refusals_.clear();
   accused_.clear();
   servers_ = client::servers_for(options_.config, options_.site);
   client_.change_servers(client_options(options_, origin_));
@@ -469,8 +469,8 @@ void ClusterBackend::Impl::complete(client::Completion completion) {
     const Error failure = completion.result.error();
     if (!key_status_) {
       completion.result = with_cause(failure, key_status_.error());
-    } else if (!full_.empty() && !has_enough_servers()) {
-      completion.result = Error{failure.code, failure.message + "; " + full_.begin()->second};
+    } else if (!refusals_.empty() && !has_enough_servers()) {
+      completion.result = Error{failure.code, failure.message + "; " + refusals_.begin()->second};
     }
   }
   boost::asio::post(context_,
