@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <string>
 #include <utility>
 
+#include "common/features.h"
 #include "process/monitor/counters.h"
 #include "process/monitor/status_counters.h"
 #include "protocol/epochs/peer_labels.h"
@@ -221,15 +223,7 @@ void add_state(const StatusReply& status, Samples& samples) {
   samples.add(counters::kGraphTainted, status.graph().suspect(), {{"taint", "suspect"}});
 }
 
-}  // namespace
-
-const char* role_name(const SiteConfig& site, ServerIndex member) {
-  if (site.is_executor(member)) return "executor";
-  return site.is_trusted_node(member) ? "trusted" : "server";
-}
-
-// A server of a site that is cut off stays ready, because it still answers reads.
-std::string why_not_ready(const ClusterConfig& config, const StatusReply& status) {
+std::string why_unable(const ClusterConfig& config, const StatusReply& status) {
   const SiteConfig& site = config.sites[status.site()];
   if (!status.silent().empty()) return status.silent();
   if (status.transfer().sequence() != 0) return "lags, and fetches the state of other servers";
@@ -242,6 +236,21 @@ std::string why_not_ready(const ClusterConfig& config, const StatusReply& status
   }
   const bool signs = config.sites.size() == 1 || status.own_share_epoch() == status.share_epoch();
   return signs ? "" : "has no current share of its site's key";
+}
+
+}  // namespace
+
+const char* role_name(const SiteConfig& site, ServerIndex member) {
+  if (site.is_executor(member)) return "executor";
+  return site.is_trusted_node(member) ? "trusted" : "server";
+}
+
+// A server of a site that is cut off stays ready, because it still answers reads.
+std::string why_not_ready(const ClusterConfig& config, const StatusReply& status) {
+  std::string why = why_unable(config, status);
+  if (!why.empty() || Rules(status.rules()).includes(Rules::newest())) return why;
+  return "serves no client until its state has cluster version " + std::to_string(kNewestRules) +
+         ", which takes a quorum of sites that run this release";
 }
 
 Report server_report(const Epoch& epoch, const StatusReply& status, Samples samples) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "common/features.h"
 #include "process/monitor/exposition.h"
 
 namespace steward::monitor {
@@ -42,6 +43,7 @@ class ServerReport : public testing::Test {
     status_.Clear();
     status_.set_site(self.site);
     status_.set_server(self.server);
+    status_.set_rules(kNewestRules);
     for (const ServerId id : heard) {
       wire::PeerStatus& peer = *status_.add_peers();
       peer.set_site(id.site);
@@ -100,6 +102,17 @@ TEST_F(ServerReport, AServerThatTakesNoPartIsNotReady) {
   EXPECT_TRUE(why_not_ready().starts_with("lags"));
   status_.set_silent("repairs its damaged records");
   EXPECT_EQ(why_not_ready(), "repairs its damaged records");
+}
+
+TEST_F(ServerReport, NoKindOfServerIsReadyBeforeItsStateIsRaised) {
+  for (const ServerId self : {ServerId{0, 0}, ServerId{2, 0}, ServerId{2, 3}}) {
+    become(self, {{self.site, 1}, {self.site, 2}});
+    EXPECT_EQ(why_not_ready(), "");
+    status_.set_rules(kNewestRules - 1);
+    EXPECT_TRUE(why_not_ready().starts_with("serves no client until")) << why_not_ready();
+    status_.clear_peers();
+    EXPECT_TRUE(why_not_ready().starts_with("hears no ")) << why_not_ready();
+  }
 }
 
 TEST_F(ServerReport, QuarantineAndTheBacklogAreExported) {
