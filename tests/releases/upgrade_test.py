@@ -203,7 +203,7 @@ class EarlyClients(OldCluster):
                 self.assertNotEqual(done.returncode, 0)
                 self.assertRegex(done.stdout + done.stderr, f"{CAUSE}.*{REMEDY}")
         cluster.start_gateway_of("early", 0, free_ports(1)[0])
-        self.wait_for_remedy("early", "cannot be reached")
+        self.wait_for_remedy("early", "refuses this client")
 
 
 if __name__ == "__main__":
