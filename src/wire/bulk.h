@@ -13,6 +13,22 @@ namespace steward::wire {
 
 inline constexpr std::size_t kBulkBytes = 64 << 10;  // from here on a message is bulk
 
+// Bounds on time and bytes are promised on links from this many bits a second
+// (docs/fault-model.md#the-supported-range).
+inline constexpr std::uint64_t kLeastSupportedRate = 2'000'000;
+
+// Servers assume this rate if the cluster file states none. Too high a guess replaces correct
+// leaders, whereas too low a one only gives faulty ones more time, and detours less room. With 50
+// or 100 Mbit/s, three writers of 1 MB on links of 2 Mbit/s caused a view change, and with this
+// rate they caused none. On links of 100 Mbit/s it cost under 1% of the goodput. Both figures are
+// from `steward measure --overload` with `--stated-rate none`.
+inline constexpr std::uint64_t kUnstatedRate = 10'000'000;
+
+// Both rates are in the unit of LinkConfig, in which 0 means that the cluster file states none.
+inline std::uint64_t rate_or_fallback(std::uint64_t stated) {
+  return stated == 0 ? kUnstatedRate : stated;
+}
+
 class BulkTimes {
  public:
   explicit BulkTimes(const ClusterConfig& config) : alone_(config.sites.size() == 1) {
@@ -30,7 +46,7 @@ class BulkTimes {
   static Duration within(std::size_t bytes) { return at(kWithinRate, bytes); }
   // The same of another site, where there is one.
   Duration across(std::size_t bytes) const {
-    return within(bytes) + (alone_ ? Duration(0) : at(rate_ == 0 ? kAssumedRate : rate_, bytes));
+    return within(bytes) + (alone_ ? Duration(0) : at(rate_or_fallback(rate_), bytes));
   }
 
   // More than this gives no more time: a liar could say that ever more is coming.
@@ -38,7 +54,6 @@ class BulkTimes {
 
  private:
   static constexpr std::uint64_t kWithinRate = 32'000'000;
-  static constexpr std::uint64_t kAssumedRate = 10'000'000;
 
   static Duration at(std::uint64_t bits_per_s, std::size_t bytes) {
     if (bytes < kBulkBytes) return Duration(0);

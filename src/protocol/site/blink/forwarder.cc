@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "wire/bulk.h"
 #include "wire/windows.h"
 
 namespace steward::site::blink {
@@ -85,10 +86,9 @@ void Forwarder::follow_queue(SiteId site, const Link& link, Outgoing& state) con
   if (link.acknowledged() < state.milestone) return;
   if (std::exchange(state.milestone, 0) > 0) state.has_drained = true;
   if (link.unacknowledged().empty()) state.has_drained = false;
-  constexpr std::uint64_t kRateIfUnknown = 100'000'000;
   const std::uint64_t rate = config_.topology.between(self_.site, site).rate_bits_per_s;
-  std::uint64_t portion = (rate == 0 ? kRateIfUnknown : rate) / 8000 *
-                          static_cast<std::uint64_t>(config_.timeouts.link / 2ms);
+  std::uint64_t portion =
+      wire::rate_or_fallback(rate) / 8000 * static_cast<std::uint64_t>(config_.timeouts.link / 2ms);
   if (link.queued_bytes() <= portion) return;
   for (const OutMessage& message : link.unacknowledged()) {
     state.milestone = message.link_sequence;

@@ -15,9 +15,8 @@ constexpr std::size_t kScheduledBytes = 1 << 20;
 constexpr Duration kAcknowledgementIsDueFor = 1s;
 
 Duration transmission_time(const ClusterConfig& config, std::size_t bytes) {
-  constexpr std::uint64_t kRateIfUnknown = 100'000'000;
   const wire::BulkTimes times(config);
-  const std::uint64_t rate = times.rate() == 0 ? kRateIfUnknown : times.rate();
+  const std::uint64_t rate = wire::rate_or_fallback(times.rate());
   return std::max(times.across(bytes), Duration(bytes * 8'000'000 / rate));
 }
 

@@ -6,13 +6,15 @@
 
 #include "common/probe.h"
 #include "server/ordering/counters.h"
+#include "wire/bulk.h"
 #include "wire/limits.h"
 
 namespace steward::ordering {
 namespace {
 
-constexpr std::uint64_t kUnstatedRate = 50'000'000;  // in bits a second
 constexpr Duration kLongestBurstOfDetours = 2s;
+// Two seconds at the assumed rate would keep an update of 1 MB from every detour.
+constexpr Duration kLongestBurstWithoutRate = 10s;
 constexpr std::size_t kAroundDetour = 256;
 constexpr Duration kLinkIsProvenFor = 1s;
 
@@ -104,10 +106,10 @@ bool Detours::has_room(ServerId origin, SiteId next, std::size_t bytes) {
       distrusts_sites ? config.site_faults : config.sites[origin.site].faults;
   const std::uint64_t parts =
       2 * std::max<std::uint64_t>(liars, 1) * epoch_.servers_of(epoch_.self.site);
-  const Duration cost(bytes * parts * 8'000'000 / (stated > 0 ? stated : kUnstatedRate));
+  const Duration cost(bytes * parts * 8'000'000 / wire::rate_or_fallback(stated));
   Duration& used_until = used_until_[{origin, next}];
   const Duration end = std::max(used_until, box_.now()) + cost;
-  if (end > box_.now() + kLongestBurstOfDetours) {
+  if (end > box_.now() + (stated > 0 ? kLongestBurstOfDetours : kLongestBurstWithoutRate)) {
     box_.count(counters::kDetourFull);
     return false;
   }

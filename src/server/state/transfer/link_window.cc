@@ -4,6 +4,7 @@
 
 #include "common/probe.h"
 #include "server/state/transfer/state_donor.h"
+#include "wire/bulk.h"
 
 namespace steward::state {
 namespace {
@@ -11,7 +12,6 @@ namespace {
 constexpr double kQueueSeconds = 0.2;
 // With one request at a time, the link is idle for a round trip after each answer.
 constexpr double kSingleRequestSeconds = 0.45;
-constexpr double kAssumedLinkRate = 1'250'000;
 constexpr double kSmallestWindow = 4 << 10;
 // Each answer adds this much, so that the windows of a site's servers converge.
 constexpr double kWindowIncrement = 1 << 10;
@@ -24,6 +24,9 @@ constexpr Duration kMostLinkPatience = 16s;
 
 double in_seconds(Duration time) { return std::max(to_ms(time), 1.0) / 1000; }
 Duration of_seconds(double seconds) { return Duration(static_cast<std::int64_t>(seconds * 1e6)); }
+double rate_or_fallback(double bytes_per_s) {
+  return bytes_per_s > 0 ? bytes_per_s : static_cast<double>(wire::kUnstatedRate) / 8;
+}
 std::uint64_t counted_in_flight(std::uint64_t bytes) {
   return std::max(bytes, LinkWindow::kLeastRequestBytes);
 }
@@ -34,9 +37,8 @@ LinkWindow::LinkWindow(std::uint32_t askers, std::uint32_t sources, std::uint64_
     : askers_(askers),
       sources_(sources),
       rate_(static_cast<double>(rate_bytes_per_s)),
-      window_(
-          std::clamp((rate_ > 0 ? rate_ : kAssumedLinkRate) * in_seconds(kFirstLatency) / askers_,
-                     kSmallestWindow, sources_ * StateDonor::kAnswerBytes)),
+      window_(std::clamp(rate_or_fallback(rate_) * in_seconds(kFirstLatency) / askers_,
+                         kSmallestWindow, sources_ * StateDonor::kAnswerBytes)),
       round_trip_(kLongestRoundTrip),
       latency_(kFirstLatency) {}
 
@@ -75,7 +77,7 @@ void LinkWindow::on_answer(const Answer& answer, bool is_best_link, Duration now
   const double least = kLeastRequestBytes;
   // A record or page cannot be split, so one that exceeds the window is allowed its own time.
   const double excess = std::max(asked - std::max(window_, least), 0.0);
-  const double target = in_seconds(round_trip_) + excess / (rate_ > 0 ? rate_ : kAssumedLinkRate) +
+  const double target = in_seconds(round_trip_) + excess / rate_or_fallback(rate_) +
                         (askers_ * sources_ > 1 ? kQueueSeconds : kSingleRequestSeconds);
   const double change = std::clamp(target / seconds - 1, -1.0, 1.0) / 2 * std::min(asked, window_);
   if (change < 0 || was_used) window_ += change + kWindowIncrement;
