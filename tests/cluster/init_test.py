@@ -1,5 +1,6 @@
 """What `steward init` writes, and what it refuses. tests/packaging runs what it writes."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -10,6 +11,8 @@ import unittest
 from pathlib import Path
 
 from cluster_case import PATIENCE_S
+
+TWO_SITES = ("--site=a=b,c,d,e", "--site=f=g,h,i,j")
 
 
 class Init(unittest.TestCase):
@@ -81,6 +84,44 @@ class Init(unittest.TestCase):
         self.assertEqual(site["faults"], 2)
         self.assertNotIn("recovery", self.cluster())
         self.assertEqual(len(self.secrets("host-__1.tar")), 4)
+
+    def test_it_states_the_links_without_emulating_them(self):
+        said = self.init(*TWO_SITES, "--link-rate=2.5Gbit/s", "--link-latency=25ms")
+        self.assertEqual(self.cluster()["topology"], {"wide_rate": "2500Mbit/s", "wide_latency": "25ms"})
+        self.assertNotIn("not stated", self.printed)
+        self.assertNotIn("warning", said)
+
+    def test_without_a_terminal_it_says_what_it_assumes_of_the_links(self):
+        self.assertNotIn("Rate of", self.init(*TWO_SITES, typed="1Gbit/s\n1ms\n"))
+        self.assertNotIn("topology", self.cluster())
+        self.assertRegex(self.printed, r"(?s)--link-rate.*assume 10Mbit/s.*--link-latency.*assume none")
+
+    def test_it_warns_of_links_outside_the_supported_range(self):
+        self.assertIn("below 2Mbit/s", self.init(*TWO_SITES, "--link-rate=1Mbit/s"))
+
+    def on_terminal(self, *arguments, typed):
+        """Returns what the terminal has shown."""
+        self.out = self.out.with_name(self.out.name + "+")
+        terminal, inside = os.openpty()
+        self.addCleanup(os.close, terminal)
+        os.write(terminal, typed.encode())
+        with open(inside, "wb") as device:
+            subprocess.run([os.environ["STEWARD"], "init", "--out", self.out, *arguments], check=True,
+                           stdin=device, stderr=device, stdout=subprocess.DEVNULL, timeout=PATIENCE_S)
+        shown = b""
+        with contextlib.suppress(OSError):  # It marks the end of a closed terminal.
+            while more := os.read(terminal, 4096):
+                shown += more
+        return shown.decode()
+
+    def test_on_a_terminal_it_asks_for_what_it_lacks_of_the_links(self):
+        shown = self.on_terminal(*TWO_SITES, typed="100\n100Mbit/s\n40ms\n")
+        self.assertIn("Write it like 100Mbit/s", shown)
+        self.assertEqual(self.cluster()["topology"], {"wide_rate": "100Mbit/s", "wide_latency": "40ms"})
+        shown = self.on_terminal(*TWO_SITES, "--link-latency=5ms", typed="\n")
+        self.assertNotIn("One-way latency", shown)
+        self.assertEqual(self.cluster()["topology"], {"wide_latency": "5ms"})
+        self.assertNotIn("link", self.on_terminal(TWO_SITES[0], typed=""))
 
     def test_long_hosts_that_differ_at_their_end_get_archives_of_their_own(self):
         hosts = [".".join(["a" * 63] * 3 + ["b" * 60 + last]) for last in "1234"]
@@ -155,6 +196,9 @@ class Init(unittest.TestCase):
                                 (["--site=a=b,b:9640,d,e", "--metrics"], "another process"),
                                 (["--site=a=b,c,d,e:65000", "--metrics"], "--metrics-offset"),
                                 (["--site=a=b,c,d,e", "--metrics", "--metrics-host=x=h"], "SITE=HOST"),
+                                ([*TWO_SITES, "--link-rate=100"], "like 100Mbit/s"),
+                                ([*TWO_SITES, "--link-rate=unlimited"], "like 100Mbit/s"),
+                                ([*TWO_SITES, "--link-latency=6s"], "half of the time that ping"),
                                 (["--site=../a=b,c,d,e"], "name"),
                                 (["--site=a=b,c,d,e", "--client=../x"], "name")):
             with self.subTest(arguments):

@@ -1,4 +1,5 @@
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -15,10 +16,12 @@
 #include "cli/out_file.h"
 #include "config/cluster_file.h"
 #include "config/gateway_host.h"
+#include "config/units.h"
 #include "crypto/key_file_io.h"
 #include "process/chain_file.h"
 #include "process/exit_code.h"
 #include "process/output.h"
+#include "wire/bulk.h"
 
 namespace steward::cli {
 namespace {
@@ -26,6 +29,8 @@ namespace {
 struct InitFlags {
   NewCluster cluster;
   std::string file;
+  std::string link_rate;
+  std::string link_latency;
   std::vector<std::string> clients;
   std::string out = "cluster";
   bool has_metrics = false;
@@ -33,6 +38,9 @@ struct InitFlags {
 };
 
 constexpr const char* kSpareArchive = "spare-operator.tar";
+constexpr std::uint64_t kLeastStatedRate = 10'000;
+// The default cap on the timeout of a leader site allows little more.
+constexpr Duration kLongestStatedLatency = 5s;
 
 using Machines = std::map<std::string, HostArchive>;  // by the name of the file
 
@@ -41,6 +49,47 @@ std::string answer_to(const std::string& question) {
   std::string line;
   std::getline(std::cin, line);
   return line.erase(line.find_last_not_of(" \t\r") + 1);
+}
+
+Status read_rate(const std::string& text, LinkConfig& links) {
+  const auto rate = config::parse_rate(text);
+  if (!rate || *rate < kLeastStatedRate) {
+    return bad_input(
+        "--link-rate takes what the slowest link between two sites carries in each direction, "
+        "from 10kbit/s on. Write it like 100Mbit/s or 1Gbit/s; iperf3 measures it");
+  }
+  links.rate_bits_per_s = *rate;
+  return {};
+}
+
+Status read_latency(const std::string& text, LinkConfig& links) {
+  const auto latency = config::parse_duration(text);
+  if (!latency || *latency > kLongestStatedLatency) {
+    return bad_input(
+        "--link-latency takes the one-way delay between the two most distant sites, up to 5s. "
+        "Write it like 25ms or 500us; it is half of the time that ping shows");
+  }
+  links.latency = *latency;
+  return {};
+}
+
+// A question must be seen, and a job in the background would be stopped when it reads the answer.
+bool can_ask() {
+  if (::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) return false;
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  return foreground < 0 || foreground == ::getpgrp();
+}
+
+using LinkReader = Status (*)(const std::string& text, LinkConfig& links);
+
+// An empty answer, or the end of the input, leaves the value unstated.
+void ask_about_links(const std::string& question, LinkReader read, NewCluster& cluster) {
+  if (cluster.sites.size() < 2 || !can_ask()) return;
+  for (std::string text = answer_to(question); !text.empty(); text = answer_to(question)) {
+    const Status usable = read(text, cluster.links);
+    if (usable) return;
+    process::remark("{}\n", usable.error().message);
+  }
 }
 
 Result<std::string> cluster_text(const InitFlags& flags) {
@@ -55,6 +104,10 @@ Result<std::string> cluster_text(const InitFlags& flags) {
     return fmt::format("compression = \"{}\"\n{}", config::kRiskyCompression, text);
   }
   NewCluster cluster = flags.cluster;
+  Status usable = flags.link_rate.empty() ? Status() : read_rate(flags.link_rate, cluster.links);
+  if (usable && !flags.link_latency.empty())
+    usable = read_latency(flags.link_latency, cluster.links);
+  if (!usable) return usable.error();
   while (flags.cluster.sites.empty()) {
     const std::string name = answer_to(cluster.sites.empty() ? "Name of the first site"
                                                              : "Name of one more site, or nothing");
@@ -64,6 +117,15 @@ Result<std::string> cluster_text(const InitFlags& flags) {
     if (auto text = cluster_file_of(cluster); !text) return text;
   }
   if (cluster.sites.empty()) return bad_input("there is no site: see `steward init --help`");
+  if (auto text = cluster_file_of(cluster); !text) return text;
+  if (flags.link_rate.empty()) {
+    ask_about_links("Rate of the slowest link between sites (such as 100Mbit/s), or nothing",
+                    read_rate, cluster);
+  }
+  if (flags.link_latency.empty()) {
+    ask_about_links("One-way latency of the longest link (such as 25ms), or nothing", read_latency,
+                    cluster);
+  }
   return cluster_file_of(cluster);
 }
 
@@ -219,6 +281,30 @@ void tell_of_metrics(const InitFlags& flags, const ClusterConfig& config, const 
       "   A gateway without --metrics-host serves them on the loopback, and is no target.\n");
 }
 
+void tell_of_links(const ClusterConfig& config) {
+  if (config.sites.size() < 2) return;
+  const std::uint64_t rate = wire::BulkTimes(config).rate();
+  if (rate > 0 && rate < wire::kLeastSupportedRate) {
+    process::remark(
+        "warning: links below {} lie outside the supported range, so an overload can last long; "
+        "see steward-fault-model(7)\n",
+        config::format_rate(wire::kLeastSupportedRate));
+  }
+  if (rate == 0) {
+    fmt::print(
+        "The rate of the links between the sites (--link-rate) is not stated, so servers\n"
+        "assume {}. To state it later, run:\n"
+        "     steward cluster set topology.wide_rate=RATE\n",
+        config::format_rate(wire::kUnstatedRate));
+  }
+  if (longest_latency(config) == Duration(0)) {
+    fmt::print(
+        "The latency of the links between the sites (--link-latency) is not stated, so\n"
+        "servers assume none. To state it later, run:\n"
+        "     steward cluster set topology.wide_latency=TIME\n");
+  }
+}
+
 void tell_of_compression(const std::string& text) {
   const auto file = config::parse_cluster_file(text, "");
   if (!file || !file->local.compresses()) return;
@@ -260,8 +346,22 @@ int run(const InitFlags& flags) {
   warn_of_shared_hosts(*config);
   tell_next_steps(flags, *config, *machines);
   if (metrics) tell_of_metrics(flags, *config, *metrics);
+  tell_of_links(*config);
   tell_of_compression(*text);
   return process::kExitOk;
+}
+
+void add_link_options(process::Verb verb, InitFlags& flags, const process::Option& file) {
+  verb.add_option("--link-rate", flags.link_rate,
+                  fmt::format("What the slowest link between two sites carries in each direction,\n"
+                              "such as 100Mbit/s. Timeouts and windows follow from it, and no\n"
+                              "traffic is throttled to it. Without it, servers assume {}",
+                              config::format_rate(wire::kUnstatedRate)))
+      .excludes(file);
+  verb.add_option("--link-latency", flags.link_latency,
+                  "One-way delay between the two most distant sites, such as 25ms. That\n"
+                  "is half of the time that ping shows")
+      .excludes(file);
 }
 
 }  // namespace
@@ -273,9 +373,12 @@ void add_init(process::Verb app, int& exit_code) {
       "Create a new cluster, as one archive for each of its machines.\n"
       "An archive contains the cluster file, the keys of that machine only, and the\n"
       "list of systemd units that run there. Run this on a machine that you trust.\n"
-      "Without --site or --cluster, it asks you for the sites. Examples:\n"
+      "Without --site or --cluster, it asks you for the sites. With several sites, it\n"
+      "asks on a terminal for the rate and latency of their links, unless you give them.\n"
+      "Examples:\n"
       "  steward init --site home=10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4\n"
-      "  steward init --site ams=a1,a2,a3,a4 --site bos=b1,b2,b3,b4 --site maa=c1,c2,c3,c4");
+      "  steward init --site ams=a1,a2,a3,a4 --site bos=b1,b2,b3,b4 --site maa=c1,c2,c3,c4 \\\n"
+      "               --link-rate 100Mbit/s --link-latency 60ms");
   NewCluster& cluster = flags->cluster;
   const process::Option site =
       verb.add_option("--site", cluster.sites,
@@ -296,10 +399,12 @@ void add_init(process::Verb app, int& exit_code) {
                   "use the following ports")
       .between(1, 65000)
       .show_default();
-  verb.add_option("--cluster", flags->file, "Use this cluster file instead of generating one")
-      .excludes(site)
-      .excludes(name)
-      .excludes(port);
+  const process::Option file =
+      verb.add_option("--cluster", flags->file, "Use this cluster file instead of generating one")
+          .excludes(site)
+          .excludes(name)
+          .excludes(port);
+  add_link_options(verb, *flags, file);
   verb.add_option("--client", flags->clients,
                   "Name of an additional client, such as a program that uses the C++\n"
                   "library. `steward client add` adds one later");

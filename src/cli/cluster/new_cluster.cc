@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "common/quorum.h"
+#include "config/units.h"
 
 namespace steward::cli {
 namespace {
@@ -80,6 +81,18 @@ Result<std::string> site_table(const std::string& site, Addresses& addresses) {
                              addresses.list_of(executors));
 }
 
+// The table has no `shape`, so servers do not emulate these links.
+std::string topology_table(const LinkConfig& links) {
+  std::string keys;
+  if (links.rate_bits_per_s > 0) {
+    keys += fmt::format("wide_rate = \"{}\"\n", config::format_rate(links.rate_bits_per_s));
+  }
+  if (links.latency > Duration(0)) {
+    keys += fmt::format("wide_latency = \"{}\"\n", config::format_duration(links.latency));
+  }
+  return keys.empty() ? "" : "\n[topology]\n" + keys;
+}
+
 }  // namespace
 
 Result<std::string> cluster_file_of(const NewCluster& cluster) {
@@ -100,7 +113,7 @@ Result<std::string> cluster_file_of(const NewCluster& cluster) {
     file +=
         *table + fmt::format("gateway_host = \"127.0.0.1\"\ngateway_port = {}\n", gateway_port++);
   }
-  return file;
+  return file + topology_table(cluster.links);
 }
 
 }  // namespace steward::cli

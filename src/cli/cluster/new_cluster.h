@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/result.h"
+#include "steward/cluster_config.h"
 
 namespace steward::cli {
 
@@ -14,6 +15,7 @@ struct NewCluster {
   std::vector<std::string> sites;     // NAME=HOST[:PORT],…
   std::uint32_t port = 7000;          // of a host's first server that names none
   std::uint32_t gateway_port = 6379;  // of the first site
+  LinkConfig links;                   // between the sites; a zero is not written
 };
 
 // It tolerates as many liars and lost sites as these allow.
