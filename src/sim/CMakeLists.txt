@@ -29,6 +29,7 @@ steward_library(sim
     gateways/redis_subscriber.cc gateways/redis_user.cc gateways/redis_writer.cc
     gateways/resp_reader.cc gateways/site_backend.cc gateways/socket.cc gateways/virtual_host.cc
     gateways/scripted_connection.cc gateways/worker_crew.cc gateways/hasty_publisher.cc
+    chosen_mechanism.cc supported_range.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_gateway steward_bodies steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_fail_on_violations(steward_sim)
@@ -43,6 +44,7 @@ steward_test(sim
     attacks/attacks_pace_test.cc workloads/message_users_test.cc workloads/collection_users_test.cc
     checks/reference_test.cc testing/violations_test.cc budget_test.cc profile_test.cc checks/answer_bound_test.cc
     faults/lost_voter_test.cc checks/failover_bound_test.cc gateways/gateway_pool_test.cc
-    gateways/job_records_test.cc gateways/quorum_read_test.cc
+    gateways/job_records_test.cc gateways/quorum_read_test.cc supported_range_test.cc
   DEPS steward_sim HEADERS wire JOINED
-  CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes)
+  CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes
+    MissedBound.LateWritesAndVotesMustStillCome)

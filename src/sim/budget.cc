@@ -66,6 +66,16 @@ std::string describe_oldest_request(const World& world) {
                      to_ms(oldest->since) / 1e3);
 }
 
+std::string describe_exhaustion(const Budget& budget, World& world) {
+  return fmt::format("budget: the run has spent its {} at {:.1f} s, in the phase '{}'; {}",
+                     exhausted_part(budget, world), to_ms(world.now()) / 1e3,
+                     world.phases().back().name, describe_oldest_request(world));
+}
+
+std::uint64_t with_half_more(std::uint64_t limit) {
+  return limit + std::min(limit / 2, UINT64_MAX - limit);
+}
+
 }  // namespace
 
 Budget budget_of(const ClusterConfig& config, const RunOptions& options) {
@@ -79,20 +89,24 @@ Budget budget_of(const ClusterConfig& config, const RunOptions& options) {
   const Budget& unit = is_light(options.profile) ? kLightBudget : heavy;
   return {.events = options.max_events.value_or(scale * unit.events),
           .bytes = options.max_bytes.value_or(scale * unit.bytes),
-          .stored_bytes = options.max_bytes.value_or(scale * unit.stored_bytes)};
+          .stored_bytes = options.max_bytes.value_or(scale * unit.stored_bytes),
+          .is_firm = options.max_events || options.max_bytes};
 }
 
 void run_within(const Budget& budget, World& world, const std::function<void()>& phases) {
+  Budget allowed = budget;
   world.before_each_event([&] {
-    if (!exhausted_part(budget, world).empty()) throw BudgetExhausted();
+    if (exhausted_part(allowed, world).empty()) return;
+    if (allowed.is_firm || !world.checker().excuses_misses()) throw BudgetExhausted();
+    world.checker().miss(Bound::kBudget, describe_exhaustion(allowed, world));
+    allowed = {with_half_more(budget.events), with_half_more(budget.bytes),
+               with_half_more(budget.stored_bytes)};
+    world.stop_clients();
   });
   try {
     phases();
   } catch (const BudgetExhausted&) {
-    const std::string spent = exhausted_part(budget, world);
-    world.checker().violation(fmt::format(
-        "budget: the run has spent its {} at {:.1f} s, in the phase '{}'; {}", spent,
-        to_ms(world.now()) / 1e3, world.phases().back().name, describe_oldest_request(world)));
+    world.checker().violation(describe_exhaustion(allowed, world));
   }
   world.before_each_event({});
 }

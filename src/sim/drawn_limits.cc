@@ -57,7 +57,7 @@ ClusterConfig with_drawn_limits(ClusterConfig config, const RunOptions& options)
   Random random(options.world.seed ^ 0x817d0ULL);
   OrderingConfig& ordering = config.ordering;
   const bool is_dense = options.profile == Profile::kDense;
-  if (random.below(4) == 0 && !is_dense) return config;
+  if (options.draws_in_range || (random.below(4) == 0 && !is_dense)) return config;
   const std::uint32_t interval = kShortestInterval << random.below(5);
   const std::uint32_t window = 1 + static_cast<std::uint32_t>(random.below(ordering.local_window));
   ordering.checkpoint_interval = std::min(ordering.checkpoint_interval, interval);

@@ -2,7 +2,9 @@
 // applies an exemption calls it by its name. Each one cites what justifies it in
 // docs/fault-model.md: a fault bound, or an entry of "Known gaps" by its first words. When a gap is
 // closed, remove its exemption. Never add one to make a seed pass. The last section lists what only
-// the simulator's own limits leave untested.
+// the simulator's own limits leave untested. "Old logs" marks what concerns only runs that serve
+// clients at an older cluster version, which no real server does. Bounds that are missed outside
+// the supported range need no exemption (supported_range.h).
 #pragma once
 
 #include <cstddef>
@@ -158,7 +160,7 @@ inline bool share_loss_waits_for_shares(bool site_has_lost_disks) { return site_
 // does, but then repeats the step.
 inline constexpr Duration kLongestPatienceWithSite = 20s;
 
-// "An older cluster version keeps its faults": a run draws a mechanism only if its first version
+// Old logs: a run draws a mechanism only if its first version
 // can bear it, so such a mechanism is untested after a raise too. Changes of the configuration and
 // leases wait for the raise instead.
 inline bool is_drawn_under(Rules first, Feature needed) { return first.has(needed); }
@@ -197,17 +199,17 @@ inline Duration time_to_repeat(const ClusterConfig& config, bool are_updates_sma
   return (are_updates_small ? 1 : 8) * config.timeouts.client_retry;
 }
 
-// "An older cluster version keeps its faults": its back-offs outlive their causes, and a server
+// Old logs: below version 9, back-offs outlive their causes, and a server
 // that has left its view alone stays there after a raise.
 inline bool owes_quick_failover(Rules rules) { return rules.has(Feature::kEndingBackOffs); }
 
-// "A site can stay behind under load": with less, they get messages more slowly than others make
+// "Outside the range": with a smaller window, a site gets messages more slowly than others make
 // them.
 inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
   return 8 * ordering.wide_window;
 }
 
-// "An older cluster version keeps its faults": a site whose `own` state is older keeps no backlog,
+// Old logs: a site whose `own` state is older keeps no backlog,
 // and it may have missed the raise. Its rounds of fetching do not end if the others discard their
 // states quickly, or if the updates fill the links. Such a site has to catch up only after the load
 // has stopped, and only the bound of progress applies to its clients.

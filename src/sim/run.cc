@@ -1,6 +1,7 @@
 #include "sim/run.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <numeric>
@@ -19,6 +20,7 @@
 #include "sim/faults/lost_site.h"
 #include "sim/faults/missed_installation.h"
 #include "sim/faults/restored_cluster.h"
+#include "sim/supported_range.h"
 #include "sim/swarm.h"
 #include "sim/workloads/bulk_writers.h"
 
@@ -194,6 +196,7 @@ Report report_of(const World& world) {
   Report report;
   report.trace_hash = world.trace_hash();
   report.violations = world.checker().violations();
+  report.misses = world.checker().misses();
   report.updates = world.checker().updates_executed();
   report.epochs = world.chain().current().number;
   report.sequences = world.checker().agreed();
@@ -256,6 +259,8 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   if (!made) return made.error();
   World& world = **made;
   world.checker().effects().bound_volume();
+  world.checker().excuse_misses_if(
+      [&] { return !options.is_strict && !why_outside_range(drawn, world.chain()).empty(); });
   world.set_light_load(is_lightly_loaded(drawn));
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corruption().corrupt_at_random(drawn.first_site_lies);
@@ -291,6 +296,7 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   Report report = report_of(world);
   report.longest_wait = longest_wait.value_or(Duration(0));
   report.bound = bound;
+  report.outside_range = why_outside_range(drawn, world.chain());
   report.seed = options.world.seed;
   report.plan = std::move(plan);
   report.byzantine = std::move(byzantine);
@@ -339,6 +345,12 @@ void print(const Report& report, std::ostream& out) {
                        report.reloads);
   }
   for (const std::string& line : report.standings) out << line << '\n';
+  if (report.outside_range.empty()) {
+    out << "inside the supported range\n";
+  } else {
+    out << fmt::format("outside the supported range: {}\n", fmt::join(report.outside_range, ", "));
+  }
+  for (const Miss& miss : report.misses) out << "MISSED " << miss.what << '\n';
   for (const std::string& violation : report.violations) out << "VIOLATION " << violation << '\n';
 }
 

@@ -7,6 +7,7 @@
 #include <iosfwd>
 #include <optional>
 
+#include "sim/checks/bound.h"
 #include "sim/profile.h"
 #include "sim/world.h"
 
@@ -32,6 +33,8 @@ struct RunOptions {
   std::vector<std::string> forced_draws;
   std::optional<std::uint64_t> max_events;  // These two replace the defaults of budget.h.
   std::optional<std::uint64_t> max_bytes;
+  bool draws_in_range = false;  // The seed draws no setting or link outside supported_range.h.
+  bool is_strict = true;        // A missed bound fails the run even outside that range.
 };
 
 struct Latency {
@@ -54,6 +57,8 @@ struct Report {
   std::uint64_t seed = 0;
   std::uint64_t trace_hash = 0;
   std::vector<std::string> violations;
+  std::vector<std::string> outside_range;  // It holds the reasons, and is empty for a run inside.
+  std::vector<Miss> misses;                // These bounds were missed without failing the run.
   FaultPlan plan;
   std::vector<std::string> byzantine;   // who attacks, and how
   std::vector<std::string> mechanisms;  // that the seed has drawn

@@ -28,6 +28,8 @@ constexpr char kTold = 'T';
 constexpr char kProbe = 'P';
 constexpr char kFeature = 'F';
 constexpr char kMissedPremise = 'M';
+constexpr char kMiss = 'B';
+constexpr char kOutsideRange = 'O';
 constexpr char kDone = 'D';
 
 constexpr std::string_view kViolationTold = "VIOLATION ";  // as World tells it
@@ -67,6 +69,8 @@ void say(int to, char what, std::string_view text) {
     _exit(0);
   }
   for (const std::string& violation : report->violations) say(to, kViolation, violation);
+  for (const Miss& miss : report->misses) say(to, kMiss, miss.what);
+  if (!report->outside_range.empty()) say(to, kOutsideRange, "");
   const ProbeCounts probes = take_probe_counts();
   for (const auto& [name, count] : probes) {
     if (count > 0) say(to, kProbe, name);
@@ -144,6 +148,8 @@ class Run {
     if (line[1] == kProbe) outcome_.probes.push_back(text);
     if (line[1] == kFeature) outcome_.features.push_back(text);
     if (line[1] == kMissedPremise) outcome_.missed_premises.push_back(text);
+    if (line[1] == kMiss) outcome_.misses.push_back(text);
+    if (line[1] == kOutsideRange) outcome_.is_outside_range = true;
     if (line[1] == kTold) {
       told_.push_back(text);
       if (told_.size() > kMaxTold) told_.pop_front();
@@ -194,6 +200,9 @@ class Runner {
     for (const auto& [phase, runs] : missed_premises_) {
       out_ << fmt::format("premise missed in {:4} runs: {}\n", runs, phase);
     }
+    out_ << fmt::format(
+        "{} runs lay outside the supported range, and {} of them passed with a missed bound\n",
+        outside_, missed_);
     if (sweep_.print_probes) print_probes();
     if (sweep_.print_pairs) pairs_.print(out_);
     out_ << all - failed_ << " passed, " << failed_ << " failed" << std::endl;
@@ -237,6 +246,11 @@ class Runner {
     }
   }
 
+  void print_run(std::string_view verdict, const std::string& what) {
+    out_ << "seed " << seed(reported_) << " " << verdict << ": " << what
+         << "\n  replay: " << sweep_.replay(composition(reported_), seed(reported_)) << std::endl;
+  }
+
   void report() {
     for (auto at = finished_.find(reported_); at != finished_.end();
          at = finished_.find(reported_)) {
@@ -248,11 +262,13 @@ class Runner {
       pairs_.add_run(outcome.features);
       auto& longest = longest_[composition(reported_).arguments];
       longest = std::max(longest, std::pair(outcome.longest_wait, seed(reported_)));
+      outside_ += outcome.is_outside_range ? 1 : 0;
       if (!outcome.passed()) {
         ++failed_;
-        out_ << "seed " << seed(reported_) << " failed: " << outcome.violations.front()
-             << "\n  replay: " << sweep_.replay(composition(reported_), seed(reported_))
-             << std::endl;
+        print_run("failed", outcome.violations.front());
+      } else if (!outcome.misses.empty()) {
+        ++missed_;
+        print_run("missed a bound outside the supported range", outcome.misses.front());
       }
       finished_.erase(at);
       ++reported_;
@@ -265,6 +281,8 @@ class Runner {
   std::map<std::uint64_t, Outcome> finished_;
   std::uint64_t reported_ = 0;
   std::uint64_t failed_ = 0;
+  std::uint64_t outside_ = 0;
+  std::uint64_t missed_ = 0;
   std::uint64_t updates_ = 0;
   Duration simulated_{0};
   ProbeCounts runs_by_probe_;

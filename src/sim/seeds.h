@@ -19,6 +19,8 @@ struct Outcome {
   std::vector<std::string> features;         // that it has had (feature_pairs.h)
   std::vector<std::string> missed_premises;  // These are the names of phases.
   std::vector<std::string> told;             // WorldOptions::tell, the last of it
+  std::vector<std::string> misses;           // See Report.
+  bool is_outside_range = false;
 
   bool passed() const { return violations.empty(); }
   std::string kind() const;  // of the first violation
@@ -47,8 +49,9 @@ struct Sweep {
   std::function<std::string(const Composition&, std::uint64_t seed)> replay;
 };
 
-// Tells `out` of each run that fails how to replay it, in the order of compositions and seeds, then
-// how fast it went, and closes with the line "N passed, N failed". True when all passed.
+// Tells `out` how to replay each run that fails or misses a bound, in the order of compositions and
+// seeds, then how fast it went, and closes with the line "N passed, N failed". True when all
+// passed.
 bool run_seeds(const Sweep& sweep, std::ostream& out);
 
 }  // namespace steward::sim

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "common/features.h"
-#include "crypto/sha256.h"
 #include "server/verify/chain_offer.h"
 #include "sim/drawn_limits.h"
 #include "sim/exemptions.h"
@@ -584,15 +583,6 @@ class MechanismDraw {
 };
 
 }  // namespace
-
-bool is_chosen(DrawnRun& run, const RunOptions& options, const std::string& mechanism,
-               std::uint64_t one_in, Random& random) {
-  random = Random(options.world.seed ^ read_u64(crypto::sha256(mechanism).view(), 0));
-  const bool is_forced = std::ranges::count(options.forced_draws, mechanism) > 0;
-  if (random.below(one_in) != 0 && !is_forced) return false;
-  run.mechanisms.push_back(mechanism);
-  return true;
-}
 
 DrawnRun draw_run(const ClusterConfig& config, const RunOptions& options) {
   if (!options.vary_load) return {config, options.world, {}, {}};

@@ -64,7 +64,7 @@ def failed_seeds(program: list[str], line: str, seeds: range,
                  runs_all: bool) -> tuple[dict[int, str], float]:
     """What went wrong in each seed that failed, and the processor time in seconds."""
     done = run([*LIMIT_OF_SEED, *program, "sim", *shlex.split(line),
-                "--jobs", "1", "--seeds", f"{seeds[0]}..{seeds[-1]}"],
+                "--strict", "--jobs", "1", "--seeds", f"{seeds[0]}..{seeds[-1]}"],
                until=None if runs_all else FAILED_SEED)
     failures = {int(seed): what.strip() for seed, what in FAILED_SEED.findall(done.output)}
     for seed, what in failures.items():

@@ -1,4 +1,5 @@
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -17,6 +18,7 @@
 #include "sim/feature_pairs.h"
 #include "sim/seeds.h"
 #include "sim/shorten.h"
+#include "sim/supported_range.h"
 #include "sim/swarm.h"
 #include "steward/cluster_config.h"
 
@@ -44,6 +46,8 @@ struct Flags {
   bool shortest = false;
   bool probes = false;
   bool pairs = false;
+  bool is_strict = false;
+  bool in_range = false;
 };
 
 constexpr std::size_t kStoryLines = 40;
@@ -63,6 +67,8 @@ void print_json(const sim::Report& report, const ProbeCounts& probes,
                         {"trace", fmt::format("{:016x}", report.trace_hash)},
                         {"passed", report.passed()},
                         {"violations", report.violations},
+                        {"outside_range", report.outside_range},
+                        {"misses", nlohmann::json::array()},
                         {"updates", report.updates},
                         {"sequences", report.sequences},
                         {"epochs", report.epochs},
@@ -74,6 +80,9 @@ void print_json(const sim::Report& report, const ProbeCounts& probes,
                         {"draws", report.mechanisms},
                         {"features", features},
                         {"probes", nlohmann::json::array()}};
+  for (const sim::Miss& miss : report.misses) {
+    out["misses"].push_back({{"bound", sim::name_of(miss.bound)}, {"text", miss.what}});
+  }
   for (const auto& [name, count] : probes) {
     if (count > 0) out["probes"].push_back(name);
   }
@@ -122,6 +131,8 @@ sim::RunOptions run_options(const Flags& flags) {
   options.forced_draws = flags.draws;
   options.max_events = flags.max_events;
   options.max_bytes = flags.max_bytes;
+  options.draws_in_range = flags.in_range;
+  options.is_strict = flags.is_strict;
   return options;
 }
 
@@ -147,6 +158,8 @@ std::string replay_options(const Flags& flags) {
   if (flags.calm) line += " --calm";
   if (flags.byzantine) line += " --byzantine";
   if (flags.reconfigure) line += " --reconfigure";
+  if (flags.in_range) line += " --in-range";
+  if (flags.is_strict) line += " --strict";
   if (flags.bad_clients > 0) line += fmt::format(" --bad-clients {}", flags.bad_clients);
   if (!flags.profile.empty()) line += " --profile " + flags.profile;
   for (const std::string& draw : flags.draws) line += fmt::format(" --draw \"{}\"", draw);
@@ -169,6 +182,16 @@ Status check_draws(const Flags& flags, const ClusterConfig& config) {
       fmt::format("no seed draws '{}' with this cluster and these options; the report of a run "
                   "lists its draws after 'drawn:'",
                   missing.front()));
+}
+
+Status check_in_range(const Flags& flags, const ClusterConfig& config) {
+  if (!flags.in_range) return {};
+  const std::vector<std::string> reasons = sim::why_outside_range(sim::draw_run(config, {}));
+  if (reasons.empty()) return {};
+  return bad_input(
+      fmt::format("this cluster lies outside the supported range, because it has {}; "
+                  "leave out --in-range, or give --strict to demand the bounds anyway",
+                  fmt::join(reasons, ", ")));
 }
 
 int run_range(const Flags& flags, std::vector<sim::Composition> compositions) {
@@ -200,6 +223,9 @@ int run_shortest(const ClusterConfig& config, const sim::RunOptions& options) {
   const sim::Outcome outcome = attempt(options, plan);
   if (outcome.passed()) {
     fmt::print("seed {} passes\n", options.world.seed);
+    if (!outcome.misses.empty()) {
+      fmt::print("It misses a bound outside the supported range. Add --strict to shorten that.\n");
+    }
     return process::kExitOk;
   }
   const sim::Shortest shortest = sim::shorten(options, plan, outcome.kind(), attempt);
@@ -225,6 +251,9 @@ int run(const Flags& flags) {
   auto chosen = compositions(flags);
   if (!chosen) return process::report(chosen.error());
   for (const sim::Composition& one : *chosen) {
+    if (const Status range = check_in_range(flags, one.config); !range) {
+      return process::report(range.error());
+    }
     if (const Status draws = check_draws(flags, one.config); !draws)
       return process::report(draws.error());
   }
@@ -268,6 +297,16 @@ void add_profile_options(process::Verb verb, Flags& flags, const process::Option
                   "the duration and the users");
   verb.add_option("--max-bytes", flags.max_bytes,
                   "Fail a run whose servers receive or store more bytes, with a similar default");
+}
+
+void add_range_options(process::Verb verb, Flags& flags) {
+  verb.add_flag("--strict", flags.is_strict,
+                "Fail a run that misses a bound on time or bytes, even outside the\n"
+                "supported range. Otherwise such a run reports the miss, and passes\n"
+                "if it stays safe and recovers");
+  verb.add_flag("--in-range", flags.in_range,
+                "Draw only settings, links and overloads of the supported range, which\n"
+                "steward-fault-model(7) states. A drawn change can still leave it");
 }
 
 }  // namespace
@@ -322,6 +361,7 @@ void add_sim(process::Verb app, int& exit_code) {
       .show_default();
   const process::Option calm = verb.add_flag("--calm", flags->calm, "Inject no faults");
   add_profile_options(verb, *flags, calm);
+  add_range_options(verb, *flags);
   verb.add_flag("--reconfigure", flags->reconfigure,
                 "Also change the configuration again and again: servers, sites,\n"
                 "protocols, settings and clients");

@@ -40,10 +40,12 @@ bool AnswerBound::holds_for(const std::vector<SiteId>& sites) {
     const Duration served = served_since_.try_emplace(site, now).first->second;
     const std::optional<Duration> asked = world_.clients(site).waiting_since();
     if (!asked || now - std::max(*asked, served) <= bound_) continue;
-    world_.checker().violation(fmt::format(
-        "progress: a user of site {} has waited since {:.1f} s, although the cluster has been "
-        "ordering and the site has been level for more than {:.0f} s",
-        site, to_ms(*asked) / 1e3, to_ms(bound_) / 1e3));
+    world_.checker().miss(
+        Bound::kAnswer,
+        fmt::format(
+            "progress: a user of site {} has waited since {:.1f} s, although the cluster has been "
+            "ordering and the site has been level for more than {:.0f} s",
+            site, to_ms(*asked) / 1e3, to_ms(bound_) / 1e3));
     return false;
   }
   sampled_at_ = now;

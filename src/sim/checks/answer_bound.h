@@ -16,7 +16,7 @@ class AnswerBound {
   AnswerBound(World& world, Duration bound)
       : world_(world), bound_(bound), sampled_at_(world.now()), agreed_(world.checker().agreed()) {}
 
-  // Call it regularly. It reports a violation and returns false if a user of one of these sites has
+  // Call it regularly. It reports a miss and returns false if a user of one of these sites has
   // waited for the whole bound while that site was served.
   bool holds_for(const std::vector<SiteId>& sites);
 

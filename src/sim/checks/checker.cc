@@ -51,6 +51,13 @@ void Checker::violation(std::string what) {
   if (violations_.size() < kMaxViolations) violations_.push_back(std::move(what));
 }
 
+void Checker::miss(Bound bound, std::string what) {
+  if (&first_ != this) return first_.miss(bound, std::move(what));
+  if (std::ranges::count(misses_, bound, &Miss::bound) > 0) return;
+  if (!excuses_misses()) return violation(std::move(what));
+  misses_.push_back({bound, std::move(what)});
+}
+
 void Checker::server_started(ServerId server) {
   executed_.erase(server);
   reached_.erase(server);
@@ -269,10 +276,11 @@ bool Checker::clients_waited(std::vector<Duration> longest, Duration allowed) {
   std::sort(longest.begin(), longest.end());
   const Duration median = longest[longest.size() / 2];
   if (longest.back() <= std::max(allowed, kUnfair * median)) return true;
-  violation("fairness: a client has waited " + std::to_string(longest.back().count() / 1000) +
-            " ms, more than " + std::to_string(allowed.count() / 1000) + " ms and than " +
-            std::to_string(kUnfair) + " times the median of clients, which is " +
-            std::to_string(median.count() / 1000) + " ms");
+  miss(Bound::kFairness, "fairness: a client has waited " +
+                             std::to_string(longest.back().count() / 1000) + " ms, more than " +
+                             std::to_string(allowed.count() / 1000) + " ms and than " +
+                             std::to_string(kUnfair) + " times the median of clients, which is " +
+                             std::to_string(median.count() / 1000) + " ms");
   return false;
 }
 

@@ -31,6 +31,7 @@
 #include "common/time.h"
 #include "crypto/key_directory.h"
 #include "server/replica/server.h"
+#include "sim/checks/bound.h"
 #include "sim/checks/counter_floors.h"
 #include "sim/checks/effects.h"
 #include "sim/checks/reference.h"
@@ -97,7 +98,7 @@ class Checker {
   void update_completed(const Bytes& payload, const Bytes& result, Sequence sequence);
 
   // The longest waits of all clients that are to be served, so far. Each may be as long as
-  // `allowed`, and as kUnfair times the median of them. False: a violation.
+  // `allowed`, and as kUnfair times the median of them. False: the bound is missed.
   static constexpr std::int64_t kUnfair = 8;
   bool clients_waited(std::vector<Duration> longest, Duration allowed);
 
@@ -105,7 +106,14 @@ class Checker {
   // Who hears of each at once; nobody unless asked for.
   void on_violation(std::function<void(const std::string&)> hear) { hear_ = std::move(hear); }
 
+  // A missed bound is a violation, unless misses are excused. The first miss of each bound is then
+  // kept, and the check must go on to demand recovery.
+  void miss(Bound bound, std::string what);
+  void excuse_misses_if(std::function<bool()> is_excused) { is_excused_ = std::move(is_excused); }
+  bool excuses_misses() const { return first_.is_excused_ && first_.is_excused_(); }
+
   const std::vector<std::string>& violations() const { return violations_; }
+  const std::vector<Miss>& misses() const { return misses_; }
   Sequence agreed() const { return agreed_; }  // highest sequence that any server has executed
   Rules rules() const { return reference_->rules(); }  // after that sequence
   bool has_deadlines() const { return reference_->has_deadlines(); }
@@ -163,7 +171,8 @@ class Checker {
   Checker& first_ = *this;
   std::vector<std::unique_ptr<Checker>> later_;
   std::optional<Reference> reference_;  // only in the first
-  Effects effects_{keys_->sites.size(), [this](std::string what) { violation(std::move(what)); }};
+  Effects effects_{keys_->sites.size(), [this](std::string what) { violation(std::move(what)); },
+                   [this](std::string what) { miss(Bound::kVolume, std::move(what)); }};
   CounterFloors counter_floors_;
   Sequence agreed_ = 0;
   std::map<Sequence, crypto::Digest> batches_;
@@ -185,6 +194,8 @@ class Checker {
   std::uint64_t wide_proposals_ = 0;
   std::uint64_t wide_accepts_ = 0;
   std::vector<std::string> violations_;
+  std::vector<Miss> misses_;
+  std::function<bool()> is_excused_;
   std::function<void(const std::string&)> hear_;
   SiteChecker sites_{[this](std::string what) { violation(std::move(what)); }};
 };

@@ -120,7 +120,7 @@ void Effects::repeated(ServerId server, const wire::Reply& reply) {
 
 void Effects::check_volume(const std::string& what, std::uint64_t bytes, std::uint64_t allowed) {
   if (!bounds_volume_ || bytes <= allowed) return;
-  violation_(
+  excess_(
       fmt::format("effects: {} {} bytes for {} that clients have sent", what, bytes, asked_bytes_));
 }
 

@@ -27,8 +27,9 @@ class Effects {
  public:
   using Violation = std::function<void(std::string)>;
 
-  Effects(std::size_t sites, Violation violation)
-      : sites_(sites), violation_(std::move(violation)) {}
+  // `excess` hears of too much volume, and `violation` of everything else.
+  Effects(std::size_t sites, Violation violation, Violation excess)
+      : sites_(sites), violation_(std::move(violation)), excess_(std::move(excess)) {}
 
   // Only for runs in which all updates come from clients.
   void bound_volume() { bounds_volume_ = true; }
@@ -59,6 +60,7 @@ class Effects {
 
   const std::size_t sites_;
   const Violation violation_;
+  const Violation excess_;
   bool bounds_volume_ = false;
   std::uint64_t asked_bytes_ = 0;
   Log executed_;

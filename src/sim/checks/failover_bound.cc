@@ -84,6 +84,13 @@ std::string missing_voter(const World& world) {
   return "";
 }
 
+bool demand_votes_at_last(World& world) {
+  if (recovers(world, [&] { return missing_voter(world).empty(); })) return true;
+  world.checker().violation("recovery: the cluster never gets the vote of server " +
+                            missing_voter(world));
+  return false;
+}
+
 }  // namespace
 
 Duration failover_time(const ClusterConfig& config) {
@@ -150,10 +157,11 @@ bool FailoverBound::holds_for(const std::vector<SiteId>& sites) {
     if (wait.asked != *asked) wait = {*asked, Duration(0)};
     if (level->contains(site)) wait.counted += passed;
     if (!world_.has_light_load() || wait.counted <= failover_bound(world_)) continue;
-    log_.fail(fmt::format(
-        "failover: a user of site {} has waited since {:.1f} s, and for more than {:.1f} s of that "
-        "its site and a voting quorum were caught up",
-        site, to_ms(*asked) / 1e3, to_ms(failover_bound(world_)) / 1e3));
+    log_.miss(Bound::kFailover,
+              fmt::format("failover: a user of site {} has waited since {:.1f} s, and for more "
+                          "than {:.1f} s of that "
+                          "its site and a voting quorum were caught up",
+                          site, to_ms(*asked) / 1e3, to_ms(failover_bound(world_)) / 1e3));
     return false;
   }
   sampled_at_ = world_.now();
@@ -195,8 +203,14 @@ std::optional<Duration> demand_writes(World& world, const std::vector<SiteId>& s
     if ((world.now() - begun) % kBetweenLooksAtWait == Duration(0)) log.look();
   }
   if (waiting->empty()) return world.now() - begun;
-  log.fail(fmt::format("failover: {}, a write of site {} at {:.1f} s has no answer after {:.1f} s",
-                       occasion, *waiting->begin(), to_ms(begun) / 1e3, to_ms(bound) / 1e3));
+  const auto unanswered = [&](Duration wait) {
+    return fmt::format("{}, a write of site {} at {:.1f} s has no answer after {:.1f} s", occasion,
+                       *waiting->begin(), to_ms(begun) / 1e3, to_ms(wait) / 1e3);
+  };
+  log.miss(Bound::kFailover, "failover: " + unanswered(bound));
+  if (!world.checker().excuses_misses()) return std::nullopt;
+  if (recovers(world, [&] { return waiting->empty(); })) return world.now() - begun;
+  world.checker().violation("recovery: " + unanswered(world.now() - begun));
   return std::nullopt;
 }
 
@@ -211,9 +225,10 @@ bool demand_all_votes(World& world) {
   for (std::string who = missing_voter(world); !who.empty(); who = missing_voter(world)) {
     log.look();
     if (world.now() >= end) {
-      log.fail(fmt::format("votes: after {:.1f} s at rest, the cluster lacks the vote of server {}",
+      log.miss(Bound::kVotes,
+               fmt::format("votes: after {:.1f} s at rest, the cluster lacks the vote of server {}",
                            to_ms(bound) / 1e3, who));
-      return false;
+      return world.checker().excuses_misses() && demand_votes_at_last(world);
     }
     const Sequence before = position_of_learners(world);
     world.run_for(kBetweenLooksAtWait);

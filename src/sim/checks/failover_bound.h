@@ -26,7 +26,7 @@ class FailoverBound {
   FailoverBound(World& world, std::set<ServerId> outside)
       : world_(world), outside_(std::move(outside)), log_(world), sampled_at_(world.now()) {}
 
-  // Call it regularly. It reports a violation and returns false if a user of one of these sites has
+  // Call it regularly. It reports a miss and returns false if a user of one of these sites has
   // waited for the whole bound while that site and a quorum of sites were caught up and could vote.
   bool holds_for(const std::vector<SiteId>& sites);
 
@@ -46,15 +46,17 @@ class FailoverBound {
   std::map<SiteId, Wait> waits_;
 };
 
-// Each of these sites writes once. The result is the longest wait. It is
-// nullopt, with a violation that names the `occasion`, if one exceeds the bound.
+// Each of these sites writes once. The result is the longest wait. It is nullopt, with a violation
+// that names the `occasion`, if one exceeds the bound. If that miss is excused, the writes have the
+// time for recovery instead.
 std::optional<Duration> demand_writes(World& world, const std::vector<SiteId>& sites,
                                       const std::string& occasion);
 void begin_small_write(World& world, SiteId site, SiteClients::Done done);
 std::vector<SiteId> sites_with_clients(const World& world);  // It omits Byzantine sites.
 
 // The cluster is healed. It is a violation, and the result is false, unless within the bound every
-// correct server that awaits no operator votes in the views of its peers.
+// correct server that awaits no operator votes in the views of its peers. If that miss is excused,
+// the servers have the time for recovery instead.
 bool demand_all_votes(World& world);
 
 }  // namespace steward::sim

@@ -111,6 +111,19 @@ Duration progress_bound(const ClusterConfig& config, Duration outage) {
   return client + kCrossings * (site + crossing) + wide;
 }
 
+Duration time_for_recovery(const World& world) {
+  return progress_bound(world.chain().current().config, Duration::max() / 2);
+}
+
+bool recovers(World& world, const std::function<bool()>& condition) {
+  const Duration end = world.now() + time_for_recovery(world);
+  while (!condition()) {
+    if (world.now() >= end) return false;
+    world.run_for(kStep);
+  }
+  return true;
+}
+
 Duration fairness_allowance(const ClusterConfig& config) {
   const TimeoutConfig& timeouts = config.timeouts;
   const std::int64_t faults = most_faults(config);
@@ -207,7 +220,8 @@ bool may_still_catch_up(World& world, SiteId site, const WideBytes& before, Dura
     if (link.second == site) received += bytes - (before.contains(link) ? before.at(link) : 0);
   }
   if (passed < bound && received < kMostBytesToCatchUp) return true;
-  world.checker().violation(
+  world.checker().miss(
+      Bound::kCatchUp,
       fmt::format("progress: site {} has not caught up in {:.0f} s of load, and was sent {} MiB",
                   site, to_ms(passed) / 1e3, received >> 20));
   return false;
@@ -228,6 +242,27 @@ bool fair(World& world, const std::vector<SiteId>& sites, const Demand& demand) 
     waits.insert(waits.end(), more.begin(), more.end());
   }
   return world.checker().clients_waited(std::move(waits), demand.allowance);
+}
+
+bool is_within_progress_bound(World& world, Duration since, Duration wait, Duration bound) {
+  if (wait < bound) return true;
+  world.checker().miss(
+      Bound::kProgress,
+      fmt::format("progress: a client has waited since {:.1f} s, longer than the bound of "
+                  "{:.0f} s, though enough servers are well",
+                  to_ms(since) / 1e3, to_ms(bound) / 1e3));
+  return false;
+}
+
+// The lasting faults go on, because a healthy quorum owes an answer in any run.
+bool demand_answers_without_load(World& world, const std::vector<SiteId>& sites) {
+  world.stop_clients();
+  if (recovers(world, [&] { return !waiting_since(world, sites); })) return true;
+  world.checker().violation(
+      fmt::format("recovery: a client still waits {:.0f} s after the load, though enough servers "
+                  "are well",
+                  to_ms(time_for_recovery(world)) / 1e3));
+  return false;
 }
 
 }  // namespace
@@ -312,6 +347,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   FailoverBound failovers(world, outside);
   Duration longest{0};
   bool stopped = false;
+  bool is_in_bounds = true;
   while (true) {
     forget_waits_for_readmission(world, sites);
     std::vector<SiteId> keeping_up = sites;
@@ -326,20 +362,17 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
       world.stop_clients();
       stopped = true;
     }
-    if (!std::ranges::all_of(behind, is_in_time)) return std::nullopt;
     if (since) longest = std::max(longest, world.now() - std::max(*since, begun));
-    if (since && longest >= demand.bound) {
-      world.checker().violation(
-          fmt::format("progress: a client has waited since {:.1f} s, longer than the bound of "
-                      "{:.0f} s, though enough servers are well",
-                      to_ms(*since) / 1e3, to_ms(demand.bound) / 1e3));
-      return std::nullopt;
-    }
-    if (!fair(world, never_excused, demand) || !answers.holds_for(sites) ||
-        !failovers.holds_for(sites))
-      return std::nullopt;
-    if (stopped && !since) break;
+    is_in_bounds = std::ranges::all_of(behind, is_in_time) &&
+                   (!since || is_within_progress_bound(world, *since, longest, demand.bound)) &&
+                   fair(world, never_excused, demand) && answers.holds_for(sites) &&
+                   failovers.holds_for(sites);
+    if (!is_in_bounds || (stopped && !since)) break;
     world.run_for(kStep);
+  }
+  if (!is_in_bounds &&
+      !(world.checker().excuses_misses() && demand_answers_without_load(world, sites))) {
+    return std::nullopt;
   }
   return demand_shares(world, outside, demand.bound) ? std::optional(longest) : std::nullopt;
 }

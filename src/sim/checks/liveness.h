@@ -23,6 +23,11 @@ Duration progress_bound(const ClusterConfig& config, Duration outage);
 // notice f leaders of each site on its way that pass over it.
 Duration fairness_allowance(const ClusterConfig& config);
 
+// After an excused miss, recovery may take as long as if every timeout had grown to its cap.
+Duration time_for_recovery(const World& world);
+// Runs the world until the condition holds. The result is false if it does not within that time.
+bool recovers(World& world, const std::function<bool()>& condition);
+
 struct Demand {
   Duration load{0};                            // clients ask for so long
   Duration bound{0};                           // see progress_bound
@@ -37,7 +42,8 @@ struct Demand {
 // has waited at most, since it asked or since the healing, whichever was later. Nullopt, and a
 // violation, as soon as a client of a site in the core has waited too long, or much longer than
 // most, or a site has not caught up within the bound. The shorter bounds of answer_bound.h and
-// failover_bound.h apply too.
+// failover_bound.h apply too. If such a miss is excused, the load ends at once, and the waiting
+// clients must be answered in the time for recovery.
 std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& outside,
                                         const Demand& demand);
 

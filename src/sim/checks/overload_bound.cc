@@ -72,9 +72,16 @@ void demand_end_of_overload(World& world, const Overrun& overrun, Duration bound
       to_ms(report.recovery) / 1e3, to_ms(watch.patience) / 1e3, report.link_bytes / 1000,
       allowed_bytes / 1000);
   world.note(figures);
-  if (!report.has_recovered) return log.fail("overload: clients are still slow after the load");
-  if (report.link_bytes > allowed_bytes) return log.fail("overload: links carried too many bytes");
-  probe<"overload ends with its load">();
+  if (!report.has_recovered) {
+    log.miss(Bound::kOverloadTime, "overload: clients are still slow after the load");
+    // The links stay thin, because the overload must end on them.
+    if (!world.checker().excuses_misses() || !world.settle(time_for_recovery(world))) return;
+  } else if (report.link_bytes > allowed_bytes) {
+    log.miss(Bound::kOverloadBytes, "overload: links carried too many bytes");
+    if (!world.checker().excuses_misses()) return;
+  } else {
+    probe<"overload ends with its load">();
+  }
   world.network().set_wide_links(usual);
   world.settle(bound);
 }

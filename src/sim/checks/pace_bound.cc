@@ -196,7 +196,8 @@ void demand_no_new_debt(World& world) {
   for (const auto& [key, debt] : debts_in(world)) {
     if (!before.contains(key) || debt - before.at(key) <= kDebtsAreWatchedFor / 8) continue;
     const auto& [server, role, site] = key;
-    return world.checker().violation(
+    return world.checker().miss(
+        Bound::kPace,
         fmt::format("pace: without any fault, server {} has charged {:.0f} ms to {} (site {})",
                     to_string(server), to_ms(debt - before.at(key)), wire::Role_Name(role), site));
   }
@@ -299,11 +300,17 @@ void demand_pace(World& world, Random random) {
     if (world.corruption().is_byzantine(site)) continue;
     while (streams->best_mean(site) > allowance && world.now() < end) world.run_for(kPaceStep);
     if (streams->best_mean(site) <= allowance) continue;
-    world.checker().violation(fmt::format(
-        "pace: for {:.0f} s on a calm network, the updates of site {} took longer than the "
-        "{:.0f} ms that their path allows",
-        to_ms(patience) / 1e3, site, to_ms(allowance)));
-    break;
+    world.checker().miss(
+        Bound::kPace,
+        fmt::format(
+            "pace: for {:.0f} s on a calm network, the updates of site {} took longer than the "
+            "{:.0f} ms that their path allows",
+            to_ms(patience) / 1e3, site, to_ms(allowance)));
+    streams->stop();
+    if (!world.checker().excuses_misses()) return;
+    world.heal();
+    world.settle(time_for_recovery(world));
+    return;
   }
   streams->stop();
 }

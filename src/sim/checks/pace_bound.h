@@ -13,7 +13,7 @@ Duration allowance_of_path(const ClusterConfig& config, bool has_byzantine_site)
 
 // The cluster must be healed, at rest and in its first epoch. If no server is faulty, no debt may
 // grow. Then the holder of a random role becomes slow, if the cluster tolerates one more fault. It
-// is a violation unless the latency in every correct site returns to the allowance of the path.
+// is a miss unless the latency in every correct site returns to the allowance of the path.
 // Below the cluster version of pace, this does nothing.
 void demand_pace(World& world, Random random);
 

@@ -45,7 +45,7 @@ void WaitLog::look() {
   }
 }
 
-void WaitLog::fail(const std::string& violation) {
+void WaitLog::miss(Bound bound, const std::string& what) {
   std::map<std::string, std::string> grown;
   for (const epochs::Member& member : world_.chain().current().members()) {
     Machine& host = world_.cluster().host(member.key);
@@ -67,7 +67,7 @@ void WaitLog::fail(const std::string& violation) {
       to_ms(config.timeouts.view_change), to_ms(config.topology.local.latency),
       to_ms(longest_latency(config)), config.ordering.checkpoint_interval,
       config.ordering.wide_checkpoint_interval));
-  world_.checker().violation(violation);
+  world_.checker().miss(bound, what);
 }
 
 }  // namespace steward::sim

@@ -1,11 +1,12 @@
 // Explains a long wait. It notes in the current phase how the servers' roles change meanwhile, and
-// which of their counters grow. The report of a failed run prints those notes.
+// which of their counters grow. The report of the run prints those notes.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <string>
 
+#include "sim/checks/bound.h"
 #include "sim/world.h"
 
 namespace steward::sim {
@@ -17,8 +18,8 @@ class WaitLog {
  public:
   explicit WaitLog(World& world) : world_(world) {}  // `world` outlives this object.
 
-  void look();  // Call it regularly while somebody waits.
-  void fail(const std::string& violation);
+  void look();                                      // Call it regularly while somebody waits.
+  void miss(Bound bound, const std::string& what);  // See Checker::miss.
 
  private:
   World& world_;

@@ -9,8 +9,10 @@
 #include "net/bodies/body_exchange.h"
 #include "sim/cluster/transport.h"
 #include "sim/exemptions.h"
+#include "sim/supported_range.h"
 #include "sim/swarm.h"
 #include "sim/workloads/bulk_writers.h"
+#include "wire/bulk.h"
 
 namespace steward::sim {
 namespace {
@@ -38,7 +40,7 @@ class DeploymentDraw {
     draw_statement();
     if (options_.faults.storms) draw_changes();
     if (exemptions::owes_end_of_overload(!out_.older_programs.empty()) &&
-        chosen("an overload must end with its load", 16)) {
+        chosen("an overload must end with its load", options_.draws_in_range ? 8 : 16)) {
       out_.overrun = draw_overrun();
     }
   }
@@ -46,6 +48,10 @@ class DeploymentDraw {
  private:
   bool chosen(const std::string& mechanism, std::uint64_t one_in) {
     return is_chosen(run_, options_, mechanism, one_in, random_);
+  }
+
+  std::uint64_t thinnest_rate() const {
+    return options_.draws_in_range ? wire::kLeastSupportedRate : kThinnestRate;
   }
 
   void give_updates_bodies() {
@@ -112,7 +118,8 @@ class DeploymentDraw {
         LinkConfig next = links_;
         const std::uint64_t kind = random_.below(3);
         if (kind != 0) next.latency += random_.between(Duration(0), kMostAddedLatency);
-        if (kind != 1) next.rate_bits_per_s = kThinnestRate << random_.below(8);
+        if (kind != 1)
+          next.rate_bits_per_s = std::max(thinnest_rate(), kThinnestRate << random_.below(8));
         at = random_.between(at, (at + end) / 2);
         out_.link_changes.push_back({at, next});
       }
@@ -123,10 +130,12 @@ class DeploymentDraw {
   // The outstanding writes fill a link for longer than clients and links wait by default.
   Overrun draw_overrun() {
     Overrun overrun{links_, {}};
-    const std::uint64_t rate = kThinnestRate + random_.below(6) * kThinnestRate / 5;
+    const std::uint64_t rate = thinnest_rate() + random_.below(6) * kThinnestRate / 5;
     overrun.links.rate_bits_per_s = rate;
     HeavyLoad& load = overrun.load;
-    load.value_bytes = kLeastHeavyValue + random_.below(kMostHeavyValue - kLeastHeavyValue);
+    const std::size_t least =
+        options_.draws_in_range ? kLeastSupportedUpdateBytes : kLeastHeavyValue;
+    load.value_bytes = least + random_.below(kMostHeavyValue - least);
     const std::uint64_t queued_seconds = 4 + random_.below(5);
     load.writers = static_cast<std::uint32_t>(queued_seconds * rate / 8 / load.value_bytes);
     load.duration = random_.between(4s, 10s);
