@@ -42,6 +42,8 @@ draws = sorted({("even", "odd")[int(seed) % 2], *forced})
 print(json.dumps({
     "violations": ['agreement: a "fork"'] if order == "fail" else [], "trace": seed,
     "events": int(seed), "received_bytes": 0, "draws": draws, "features": draws,
+    "outside_range": ["optimised = false"] if int(seed) > 1 else [],
+    "misses": [{"bound": "failover", "text": "failover: late"}] if order == "late" else [],
     "probes": [] if order == "drift" else draws,
     "phases": [{"name": "pace", "missed_premise": order == "miss"}]}))
 """
@@ -88,6 +90,21 @@ class Seeds(unittest.TestCase):
             listed.write_text(entry.format(*wrong))
             self.seeds("--count 0", 1, {2: "fail"})
             self.assertEqual(self.ran, [])
+
+    def test_a_fresh_miss_outside_the_range_is_counted_and_fails_nothing(self):
+        line = "--profile dense --count 3 --journal journal"
+        for ran in [1, 2, 3], []:
+            said = self.seeds(line, 0, {2: "late"})
+            self.assertEqual(self.ran, ran)
+            self.assertIn("seed 2 missed a bound outside the supported range (optimised = false)", said)
+            self.assertIn("1 of 3 fresh dense runs lay inside", said)
+            self.assertIn("1 runs outside the range missed the bound: failover", said)
+            self.assertIn("seeds: NOTE: 1 of 2 fresh runs outside", said)
+        self.assertEqual(self.listed("failed.toml"), [])
+
+    def test_a_listed_run_must_meet_every_bound(self):
+        (self.place / "failed.toml").write_text('[[run]]\nsim = ""\nseed = 2\n')
+        self.assertIn("--seed 2 --strict", self.seeds("--count 0", 1, {2: "late"}))
 
     def test_a_run_that_exceeds_its_memory_fails(self):
         said = self.seeds("--profile dense --count 1", 1, {1: "grow"})

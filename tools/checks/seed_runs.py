@@ -59,6 +59,8 @@ class Outcome:
     probes: list[str] = field(default_factory=list)
     phases: list[str] = field(default_factory=list)
     missed_premises: list[str] = field(default_factory=list)
+    outside_range: list[str] = field(default_factory=list)  # It holds the simulator's reasons.
+    misses: dict[str, str] = field(default_factory=dict)  # It has a text for each missed bound.
 
     def impossible_draw(self) -> str | None:
         """Returns the forced draw for which the simulator has refused to start the run."""
@@ -75,11 +77,12 @@ def outcome_of(code: int, output: str, errors: str) -> Outcome:
         report = json.loads(output)
     except ValueError:
         return Outcome(failure=abort)
-    copied = ("events", "received_bytes", "trace", "draws", "features", "probes")
+    copied = ("events", "received_bytes", "trace", "draws", "features", "probes", "outside_range")
     return Outcome(
         failure=next(iter(report["violations"]), abort if code != 0 else ""),
         phases=[phase["name"] for phase in report["phases"]],
         missed_premises=[phase["name"] for phase in report["phases"] if phase["missed_premise"]],
+        misses={miss["bound"]: miss["text"] for miss in report["misses"]},
         **{key: report[key] for key in copied})
 
 

@@ -18,10 +18,14 @@ def example(name: str) -> str:
 
 
 # Each row has the arguments of a sweep, and its percentage of the small and of the bulk seeds.
+# Few seeds lie in the supported range by chance, so some sweeps draw only runs inside it.
 SWEEPS = [
-    (example("paxos-pbft-3x4"), 12),
-    (example("paxos-pbft-3x4") + " --byzantine", 13),
-    (example("paxos-pbft-3x4") + " --reconfigure", 3),
+    (example("paxos-pbft-3x4"), 6),
+    (example("paxos-pbft-3x4") + " --in-range", 8),
+    (example("paxos-pbft-3x4") + " --byzantine", 7),
+    (example("paxos-pbft-3x4") + " --byzantine --in-range", 8),
+    (example("paxos-pbft-3x4") + " --reconfigure", 2),
+    (example("paxos-pbft-3x4") + " --reconfigure --in-range", 1),
     (example("paxos-pbft-3x4") + " --reconfigure --byzantine", 3),
     (example("paxos-paxos-3x3") + " --reconfigure", 1),
     (example("pbft-mixed-4") + " --reconfigure --byzantine", 2),
@@ -51,21 +55,27 @@ SWEEPS = [
     (example("steward-5x4") + " --byzantine", 1),
     (example("flat-paxos-3"), 2),
     (example("flat-pbft-4") + " --byzantine", 2),
-    ("--flat pbft/4", 3),
-    ("--flat pbft/4 --byzantine", 4),
-    ("--flat pbft/7", 3),
+    ("--flat pbft/4", 1),
+    ("--flat pbft/4 --in-range", 2),
+    ("--flat pbft/4 --byzantine", 2),
+    ("--flat pbft/4 --byzantine --in-range", 2),
+    ("--flat pbft/7", 1),
+    ("--flat pbft/7 --in-range", 1),
     ("--flat pbft/7 --byzantine", 2),
-    ("--flat pbft/10", 2),
-    ("--flat paxos/3", 3),
-    ("--flat paxos/5", 3),
+    ("--flat pbft/10", 1),
+    ("--flat paxos/3", 2),
+    ("--flat paxos/5", 2),
 ]
 
 # Dense seeds use the smallest cluster that has each protocol.
 DENSE_SWEEPS = [
-    ("--flat pbft/4", 25),
-    ("--flat pbft/4 --byzantine", 15),
+    ("--flat pbft/4", 17),
+    ("--flat pbft/4 --in-range", 8),
+    ("--flat pbft/4 --byzantine", 10),
+    ("--flat pbft/4 --byzantine --in-range", 7),
+    (example("paxos-pbft-3x4") + " --in-range", 3),
     ("--flat pbft/4 --reconfigure", 5),
-    ("--flat paxos/3", 15),
+    ("--flat paxos/3", 10),
     ("--flat paxos/3 --reconfigure", 5),
     (example("flat-paxos-3"), 7),
     (example("flat-pbft-4") + " --byzantine", 8),
