@@ -160,9 +160,8 @@ inline bool share_loss_waits_for_shares(bool site_has_lost_disks) { return site_
 // does, but then repeats the step.
 inline constexpr Duration kLongestPatienceWithSite = 20s;
 
-// Old logs: a run draws a mechanism only if its first version
-// can bear it, so such a mechanism is untested after a raise too. Changes of the configuration and
-// leases wait for the raise instead.
+// Old logs: a run draws a mechanism only if its first version can bear it, so such a mechanism is
+// untested after a raise too. Changes of the configuration and leases wait for the raise instead.
 inline bool is_drawn_under(Rules first, Feature needed) { return first.has(needed); }
 
 // --- Known gaps of availability
@@ -199,8 +198,8 @@ inline Duration time_to_repeat(const ClusterConfig& config, bool are_updates_sma
   return (are_updates_small ? 1 : 8) * config.timeouts.client_retry;
 }
 
-// Old logs: below version 9, back-offs outlive their causes, and a server
-// that has left its view alone stays there after a raise.
+// Old logs: below version 9, back-offs outlive their causes, and a server that has left its view
+// alone stays there after a raise.
 inline bool owes_quick_failover(Rules rules) { return rules.has(Feature::kEndingBackOffs); }
 
 // "Outside the range": with a smaller window, a site gets messages more slowly than others make
@@ -209,10 +208,10 @@ inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
   return 8 * ordering.wide_window;
 }
 
-// Old logs: a site whose `own` state is older keeps no backlog,
-// and it may have missed the raise. Its rounds of fetching do not end if the others discard their
-// states quickly, or if the updates fill the links. Such a site has to catch up only after the load
-// has stopped, and only the bound of progress applies to its clients.
+// Old logs: a site whose `own` state is older keeps no backlog, and it may have missed the raise.
+// Its rounds of fetching do not end if the others discard their states quickly, or if the updates
+// fill the links. Such a site has to catch up only after the load has stopped, and only the bound
+// of progress applies to its clients.
 inline constexpr std::size_t kLinkFillingBytes = 32 << 10;  // of each update
 inline bool may_stay_behind(const ClusterConfig& config, Rules own, std::size_t update_bytes) {
   constexpr Sequence kShortInterval = 16;
