@@ -167,38 +167,5 @@ TEST(Schema, WhatIsOursIsWhatWeEncode) {
   change_at_random(report, random);
 }
 
-std::size_t fields_within(const Schema& schema) {
-  std::vector<Schema::Field> fields = schema.fields;
-  for (std::size_t i = 0; i < fields.size(); ++i) {
-    const Schema* inner = fields[i].message;
-    if (inner != nullptr) fields.insert(fields.end(), inner->fields.begin(), inner->fields.end());
-  }
-  return fields.size();
-}
-
-// With a new field, a faulty sender could make new servers order or pass on what older ones refuse
-// (docs/protocols/epochs.md#adding-a-feature).
-TEST(Schema, WhatIsOrderedOrPassedOnHasTheFieldsOfRelease04) {
-  EXPECT_EQ(fields_within(schema_of<LmEvent>()), 21U);
-  EXPECT_EQ(fields_within(schema_of<SignedHeader>()), 4U);
-  EXPECT_EQ(fields_within(schema_of<AckVector>()), 11U);
-  EXPECT_EQ(fields_within(schema_of<SiteLife>()), 11U);
-  EXPECT_EQ(fields_within(schema_of<TimerExpired>()), 4U);
-  EXPECT_EQ(fields_within(schema_of<Share>()), 7U);
-  EXPECT_EQ(fields_within(schema_of<RefreshMessage>()), 14U);
-  EXPECT_EQ(fields_within(schema_of<RecoveryMessage>()), 8U);
-  EXPECT_EQ(fields_within(schema_of<RefreshOrder>()), 4U);
-  EXPECT_EQ(fields_within(schema_of<RenewalStep>()), 4U);
-  EXPECT_EQ(fields_within(schema_of<ChangeStep>()), 15U);
-  EXPECT_EQ(fields_within(schema_of<hierarchy::SiteMessage>()), 32U);
-  EXPECT_EQ(fields_within(schema_of<hierarchy::LocalState>()), 10U);
-  EXPECT_EQ(fields_within(schema_of<hierarchy::GlobalState>()), 10U);
-  EXPECT_EQ(fields_within(schema_of<hierarchy::NewRep>()), 1U);
-  EXPECT_EQ(fields_within(schema_of<hierarchy::NewLocalView>()), 5U);
-  EXPECT_EQ(fields_within(schema_of<hierarchy::Ordered>()), 2U);
-  // The verifier refuses the three later fields of a Status between sites.
-  EXPECT_EQ(fields_within(schema_of<AgreementMessage>()), 68U + 3);
-}
-
 }  // namespace
 }  // namespace steward::wire

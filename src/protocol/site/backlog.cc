@@ -385,7 +385,7 @@ void Backlog::ask(View view, bool has_missed) {
   status.set_stable(followed() - followed() % config_.ordering.wide_checkpoint_interval);
   status.set_proposed(~std::uint64_t{0});
   status.set_has_missed(has_missed);
-  links_.send(page_.asked(), wire::LEAF_MESSAGE, encode_for_sites(body));
+  links_.send(page_.asked(), wire::LEAF_MESSAGE, encode_for_sites(body, application_.rules()));
 }
 
 // --- replaying

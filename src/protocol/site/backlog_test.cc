@@ -13,7 +13,6 @@
 
 #include "protocol/site/counters.h"
 #include "protocol/site/testing/backlog_case.h"
-#include "protocol/site/wide_status.h"
 
 namespace steward::site {
 namespace {
@@ -169,7 +168,7 @@ TEST_P(PbftBacklog, AsksForTheProofOfALaterViewAsSoonAsItHasTheState) {
   const wire::Status& question = sent_[0].second.status();
   EXPECT_EQ(question.view(), 0U);
   EXPECT_EQ(question.committed(), kFirst);
-  EXPECT_EQ(question.view_changes(), kStatusHasMissed);
+  EXPECT_TRUE(question.has_missed());
 }
 
 TEST_P(PaxosBacklog, AsksOneSiteAfterTheOtherWhileNoBatchComes) {

@@ -10,7 +10,6 @@
 #include "protocol/site/logical_machine.h"
 #include "protocol/site/site_vote.h"
 #include "protocol/site/testing/sites.h"
-#include "protocol/site/wide_status.h"
 #include "wire/bulk.h"
 
 namespace steward::site {
@@ -71,7 +70,7 @@ TEST(SlowLeaderSite, AVoteMakesTheSiteSuspectItAndAQuorumMakesItLeave) {
   EXPECT_EQ(site.machine.wide().view, 0U);
   body.mutable_status()->set_agreed_view(1);
   for (const SiteId from : {2U, 3U}) {
-    site.execute({site.next_message(from, wire::LEAF_MESSAGE, encode_for_sites(body))});
+    site.execute({site.next_message(from, wire::LEAF_MESSAGE, body.SerializeAsString())});
   }
   EXPECT_EQ(site.machine.wide().view, 1U);
   EXPECT_FALSE(site.machine.wide_agreement().slowness_vote().has_value());

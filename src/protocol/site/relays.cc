@@ -32,7 +32,7 @@ void Relays::ask(Sequence known) {
   body.mutable_status()->set_committed(known);
   body.mutable_status()->set_asks_for_relays(true);
   for (const auto& [site, link] : links_.all()) {
-    links_.send(site, wire::LEAF_MESSAGE, encode_for_sites(body));
+    links_.send(site, wire::LEAF_MESSAGE, encode_for_sites(body, application_.rules()));
   }
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/ids.h"
+#include "protocol/site/application.h"
 #include "protocol/site/site_links.h"
 #include "wire/site.pb.h"
 
@@ -18,8 +19,9 @@ class Relays {
   static constexpr Sequence kLasts = 1024;
   static constexpr Sequence kRenewedAfter = kLasts / 4;
 
-  // `links` outlives this object.
-  explicit Relays(SiteLinks& links) : links_(links) {}
+  // Both references outlive this object.
+  Relays(const Application& application, SiteLinks& links)
+      : application_(application), links_(links) {}
 
   // The site has a backlog up to `followed`, and its core has committed up to `committed`. It
   // fetches the state of `checkpoint`, which is 0 once that is installed.
@@ -37,6 +39,7 @@ class Relays {
  private:
   void ask(Sequence known);
 
+  const Application& application_;
   SiteLinks& links_;
   wire::RelaysPage page_;
 };

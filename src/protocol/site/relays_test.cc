@@ -20,7 +20,7 @@ class RelaysTest : public testing::MachinePartsTest {
     });
   }
 
-  Relays relays_{links_};
+  Relays relays_{application_, links_};
 };
 
 TEST_F(RelaysTest, ASiteAsksOnlyIfItFetchesAgainSoonAfterItsBacklog) {

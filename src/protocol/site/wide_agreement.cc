@@ -441,7 +441,7 @@ void WideAgreement::send(agreement::Send send, bool is_from_timer,
 
 void WideAgreement::transmit(agreement::Send send, std::deque<agreement::Event>& loopback) {
   const Rules rules = application_.rules();
-  const Bytes body = encode_for_sites(send.body);
+  const Bytes body = encode_for_sites(send.body, rules);
   // A message that is too large would block everything behind it on the link (config/rules.cc).
   const bool is_passed_on = send.body.has_view_change() && rules.has(Feature::kBoundedSiteOutput);
   const std::size_t most = is_passed_on ? limits::kMaxWideViewChangeBytes : kMaxWideBodyBytes;

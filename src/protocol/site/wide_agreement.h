@@ -125,7 +125,7 @@ class WideAgreement {
 
   std::unique_ptr<agreement::Core> core_;
   Backlog backlog_;
-  Relays relays_{links_};
+  Relays relays_{application_, links_};
   PendingUpdates pending_;
   bool is_work_expected_ = false;  // The core was told this last.
   View followed_view_ = 0;         // This view was the last to be installed when a batch ended.

@@ -41,7 +41,7 @@ class WideAgreementTest : public testing::MachinePartsTest {
   Kinds answer_to(SiteId site, const Body& body) {
     wire::SiteData data;
     data.set_site(site);
-    data.add_leaves()->set_body(encode_for_sites(body));
+    data.add_leaves()->set_body(encode_for_sites(body, application_.rules()));
     if (body.has_proposal()) data.mutable_leaves(0)->set_attachment(empty_->encoded);
     wide_.on_message(data, data.leaves(0), out_);
     return sent_to(site);

@@ -1,14 +1,14 @@
-// The form in which a Status travels between sites (docs/protocols/epochs.md#adding-a-feature).
-//
-// All servers of a site must accept the same events, and those of release 0.4 refuse the fields
-// that cluster version 9 has added. Their values therefore travel in the upper half of
-// `view_changes`, where no site has a bit, and which that release accepts and ignores.
+// The format of a Status between sites in cluster version 9. The upper half of `view_changes`,
+// where no site has a bit, holds the values of three other fields. A replay of that version has to
+// sign the same bytes. Sites execute a raise at different times, so they read both formats in every
+// version.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 
 #include "common/bytes.h"
+#include "common/features.h"
 #include "wire/agreement.pb.h"
 #include "wire/limits.h"
 
@@ -21,8 +21,8 @@ inline constexpr unsigned kStatusAgreedShift = 34;
 static_assert(limits::kMaxSites <= 32);
 
 // Returns the body of the leaf for any message.
-inline Bytes encode_for_sites(const wire::AgreementMessage& body) {
-  if (!body.has_status()) return body.SerializeAsString();
+inline Bytes encode_for_sites(const wire::AgreementMessage& body, Rules rules) {
+  if (!body.has_status() || rules.has(Feature::kPlainStatus)) return body.SerializeAsString();
   wire::AgreementMessage packed = body;
   wire::Status& status = *packed.mutable_status();
   const std::uint64_t ahead = std::max(status.agreed_view(), status.view()) - status.view();
@@ -43,9 +43,9 @@ inline bool decode_from_site(const Bytes& encoded, wire::AgreementMessage& body)
   const std::uint64_t bits = status.view_changes();
   const std::uint64_t ahead = bits >> kStatusAgreedShift;
   status.set_view_changes(bits & UINT32_MAX);
-  status.set_has_missed((bits & kStatusHasMissed) != 0);
-  status.set_asks_for_relays((bits & kStatusAsksForRelays) != 0);
-  status.set_agreed_view(ahead == 0 ? 0 : status.view() + ahead);
+  if ((bits & kStatusHasMissed) != 0) status.set_has_missed(true);
+  if ((bits & kStatusAsksForRelays) != 0) status.set_asks_for_relays(true);
+  if (ahead != 0) status.set_agreed_view(status.view() + ahead);
   return true;
 }
 

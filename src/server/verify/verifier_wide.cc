@@ -22,11 +22,6 @@ constexpr int kCheckedDepth = 3;
 
 Error too_large(const char* what) { return {ErrorCode::kTooLarge, what}; }
 
-// Servers of release 0.4 would refuse to order these (protocol/site/wide_status.h).
-bool has_local_fields(const wire::Status& status) {
-  return status.agreed_view() != 0 || status.has_missed() || status.asks_for_relays();
-}
-
 }  // namespace
 
 // --- the table
@@ -77,7 +72,6 @@ const Verifier::WideRule* Verifier::wide_rule_for(const wire::AgreementMessage& 
 Status Verifier::check_wide_message(SiteId sender, const wire::Leaf& leaf, Work& work) const {
   const auto body = wire::read<wire::AgreementMessage>(leaf.body(), "wide message");
   if (!body) return body.error();
-  if (has_local_fields(body->status())) return bad_input("malformed wide message");
   const WideRule* rule = wide_rule_for(*body);
   if (rule == nullptr) return bad_input("a message that has no place among sites");
   if (leaf.body().size() > rule->most_bytes) return too_large("a message too large for its kind");

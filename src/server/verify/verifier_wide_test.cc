@@ -4,7 +4,6 @@
 #include "protocol/site/wide_status.h"
 #include "server/verify/testing/verifier_fixture.h"
 #include "wire/limits.h"
-#include "wire/schema.h"
 
 namespace steward::verify::testing {
 namespace {
@@ -184,9 +183,7 @@ TEST_F(WidePbft, EachContentIsOneThatSitesSay) {
   EXPECT_EQ(heard(1, {}), none);
 }
 
-TEST_F(WidePbft, AStatusIsAcceptedOnlyInAFormThatRelease04Accepts) {
-  wire::Schema released = wire::schema_of<wire::Status>();
-  released.fields.resize(wire::Status::kImpatientFieldNumber);
+TEST_F(WidePbft, AStatusIsAcceptedAndReadInBothFormats) {
   for (unsigned fields = 1; fields < 8; ++fields) {
     wire::AgreementMessage body;
     wire::Status& status = *body.mutable_status();
@@ -195,16 +192,15 @@ TEST_F(WidePbft, AStatusIsAcceptedOnlyInAFormThatRelease04Accepts) {
     status.set_agreed_view((fields & 1) != 0 ? status.view() + fields : 0);
     status.set_has_missed((fields & 2) != 0);
     status.set_asks_for_relays((fields & 4) != 0);
-    EXPECT_FALSE(wire::is_ours(released, status.SerializeAsString()));
-    EXPECT_EQ(heard(1, body), "malformed wide message");
-
-    const Bytes sent = site::encode_for_sites(body);
-    wire::AgreementMessage received;
-    ASSERT_TRUE(received.ParseFromString(sent));
-    EXPECT_TRUE(wire::is_ours(released, received.status().SerializeAsString()));
-    EXPECT_EQ(heard(1, received), "accepted");
-    ASSERT_TRUE(site::decode_from_site(sent, received));
-    EXPECT_EQ(received.SerializeAsString(), body.SerializeAsString());
+    for (const Rules rules : {Rules(9), Rules::newest()}) {
+      const Bytes sent = site::encode_for_sites(body, rules);
+      EXPECT_EQ(sent == body.SerializeAsString(), rules.has(Feature::kPlainStatus));
+      wire::AgreementMessage received;
+      ASSERT_TRUE(received.ParseFromString(sent));
+      EXPECT_EQ(heard(1, received), "accepted");
+      ASSERT_TRUE(site::decode_from_site(sent, received));
+      EXPECT_EQ(received.SerializeAsString(), body.SerializeAsString());
+    }
   }
 }
 
