@@ -84,7 +84,7 @@ Result<Secrets> make_all(const ClusterKeySpec& spec, const KeygenProgress& progr
   secrets.keys.cluster = spec.cluster;
   KeyDirectory& directory = secrets.keys.directory;
   directory.rules = spec.rules;
-  if (Rules(spec.rules).has(Feature::kNameInClusterId)) directory.covered_name = spec.cluster;
+  directory.covered_name = spec.cluster;
   for (SiteId id = 0; id < spec.sites.size(); ++id) {
     Result<SiteSecrets> site = make_site(id, spec.sites[id], progress);
     if (!site) return site.error();

@@ -215,9 +215,9 @@ inline std::uint32_t least_link_window(const OrderingConfig& ordering) {
 inline constexpr std::size_t kLinkFillingBytes = 32 << 10;  // of each update
 inline bool may_stay_behind(const ClusterConfig& config, Rules own, std::size_t update_bytes) {
   constexpr Sequence kShortInterval = 16;
-  const bool discards_quickly = config.wide != WideProtocol::kSteward &&
-                                config.ordering.wide_checkpoint_interval <= kShortInterval;
-  return !own.has(Feature::kBacklog) && (discards_quickly || update_bytes >= kLinkFillingBytes);
+  const bool discards_quickly = config.ordering.wide_checkpoint_interval <= kShortInterval;
+  return config.wide != WideProtocol::kSteward && !own.has(Feature::kBacklog) &&
+         (discards_quickly || update_bytes >= kLinkFillingBytes);
 }
 
 // "A site that starts late needs a readmission". Otherwise the operator readmits only a site

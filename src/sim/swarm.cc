@@ -32,10 +32,6 @@ class MechanismDraw {
     if (options_.profile == Profile::kDense) return draw_family();
     run_.config.cross_site_answers |=
         run_.config.wide == WideProtocol::kPbft && chosen("cross-site answers", 3);
-    // Terms end only below the version of pace, but later versions must still accept the setting.
-    if (chosen("leaders take turns", 8)) {
-      run_.config.timeouts.leader_term = run_.config.timeouts.view_change * power_of_two(3);
-    }
     if (options_.reconfigure && run_.config.sites.size() == 1 &&
         chosen("the cluster grows and loses its first site", 2)) {
       run_.first_site_loss = FirstSiteLoss{random_.below(3) == 0, random_.between(0s, 6s)};
@@ -219,7 +215,7 @@ class MechanismDraw {
   void draw_recovery() {
     run_.config.strict_recovery = chosen("strict recovery", 6);
     const auto sites = static_cast<SiteId>(run_.config.sites.size());
-    if (run_.config.site_faults == 0 || !begins_with(Feature::kUntimedStart)) return;
+    if (run_.config.site_faults == 0 || !begins_with(Feature::kShareRecovery)) return;
     if (chosen("a site is missing at the first start", 10)) {
       const auto site = static_cast<SiteId>(random_.below(sites));
       const Duration until = random_.between(options_.duration / 2, options_.duration);
@@ -326,10 +322,6 @@ class MechanismDraw {
   }
 
   std::optional<Rules> draw_older_rules() {
-    const bool has_terms = run_.config.timeouts.leader_term != Duration(0);
-    if (has_terms && chosen("the rules are raised to those of pace", 2)) {
-      return Rules(Rules::first_with(Feature::kPace).number() - 1);
-    }
     if (chosen("the rules are raised from 0", 8)) return Rules::oldest();
     if (chosen("the rules are raised by one", odds(3, 16))) {
       // Operators also skip releases, so two seeds in three begin one or two versions earlier.

@@ -8,7 +8,7 @@ steward_test(scenarios
     stored_format_test.cc swarm_test.cc too_many_liars_test.cc transfer_test.cc
     effects_test.cc sessions_test.cc site_amnesia_test.cc start_wait_test.cc wide_views_test.cc
     packs_test.cc records_test.cc repair_sources_test.cc repair_test.cc admission_test.cc
-    overload_test.cc share_recovery_test.cc cross_site_test.cc terms_test.cc
+    overload_test.cc share_recovery_test.cc cross_site_test.cc
     agreed_time_test.cc trusted_recovery_test.cc trusted_test.cc reconfiguration_test.cc
     reconfiguration_faults_test.cc reconfiguration_forgery_test.cc trusted_reconfiguration_test.cc
     lagging_voter_test.cc initial_state_test.cc stable_checkpoint_test.cc epoch_memory_test.cc

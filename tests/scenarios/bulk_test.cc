@@ -108,36 +108,6 @@ TEST_P(Bulk, ALeaderThatDiesUnderItIsReplaced) {
   EXPECT_LE(write({1, 8, 1, 4}) / 1s, 30);
 }
 
-// A client keeps its room at the leader full, and gives the others an update that does not fit in.
-// The leader's pause lasts far longer than any that pace allows.
-TEST_P(Bulk, WhatItsClientLeavesNoRoomForCostsNoLeaderInVersion7) {
-  config_.timeouts.client_retry = 1s;
-  config_.timeouts.fair = 4s;
-  config_.topology.wide.rate_bits_per_s = 100'000'000;
-  WorldOptions options;
-  options.rules = 7;
-  options.workload.users = 1;
-  options.workload.think = 100ms;
-  world_ = *World::make(config_, options);
-  world_->start_clients();
-  const auto key = make_keys(config_, Crypto::kIdeal, 1, 0)->clients[0];
-  wire::Update filler;
-  filler.set_payload(Bytes(20'000, 'x'));
-  wire::Update large;
-  large.set_payload(Bytes(2'000'000, 'x'));
-  world_->run_for(1s);
-  world_->machine({0, 0}).rest({key->public_key()});
-  for (std::uint64_t session = 2; world_->now() < 12s; ++session) {
-    give({0, 0}, *key, session, filler);
-    for (ServerIndex to = 1; session == 220 && to < config_.sites[0].servers.size(); ++to) {
-      give({0, to}, *key, 1, large);
-    }
-    world_->run_for(session < 220 ? 1ms : 40ms);
-  }
-  world_->machine({0, 0}).rest({});
-  expect_the_first_leaders();
-}
-
 // The same with a link that is too slow for the client, so that the leader's window holds it back.
 TEST_P(Bulk, WhatItsClientLeavesNoRoomForBehindTheWindowCostsNoLeader) {
   const auto key = make_keys(config_, Crypto::kIdeal, 1, 0)->clients[0];

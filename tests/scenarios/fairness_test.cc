@@ -2,10 +2,8 @@
 // that it notices a leader whom nobody watches.
 #include <gtest/gtest.h>
 
-#include "common/probe.h"
 #include "sim/checks/liveness.h"
 #include "sim/testing/clusters.h"
-#include "sim/testing/violations.h"
 
 namespace steward::sim {
 namespace {
@@ -18,7 +16,7 @@ class Fairness : public testing::Test {
 
   // The liveness phase by the rules of `kFair`, where servers suspect such a leader after `fair`.
   // It may serve the client, but for one of its sessions.
-  bool passes_with(Duration fair, std::optional<std::uint64_t> session = {}) {
+  bool passes(std::optional<std::uint64_t> session = {}) {
     ClusterConfig config = test_cluster(3, 4);
     config.wide = wide_;
     config.timeouts.fair = kFair;
@@ -27,9 +25,7 @@ class Fairness : public testing::Test {
     // Whoever is not served at all is to be found unfair, not late.
     const Duration allowance = fairness_allowance(config);
     const Demand demand{5s, progress_bound(config, 0s) + allowance, allowance};
-    config.timeouts.fair = fair;
     WorldOptions options;
-    options.rules = rules_;
     options.workload.users = 2;
     options.workload.think = 200ms;
     world_ = *World::make(config, options);
@@ -37,50 +33,26 @@ class Fairness : public testing::Test {
     world_->start_clients();
     return demand_progress(*world_, {}, demand).has_value();
   }
-  const std::vector<std::string>& violations() const { return world_->checker().violations(); }
 
-  std::uint32_t rules_ = kNewestRules;
   WideProtocol wide_ = WideProtocol::kPaxos;
   std::unique_ptr<World> world_;
 };
 
 TEST_F(Fairness, IsKeptWhereServersReplaceALeaderThatPassesOverAClient) {
-  EXPECT_TRUE(passes_with(kFair));
+  EXPECT_TRUE(passes());
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
 }
 
 // Such as one user of a gateway: its other users are served at once.
 TEST_F(Fairness, IsKeptWhereServersReplaceALeaderThatPassesOverASession) {
-  EXPECT_TRUE(passes_with(kFair, 1));
-  EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
-}
-
-TEST_F(Fairness, IsKeptForASessionInVersion7) {
-  rules_ = 7;
-  EXPECT_TRUE(passes_with(kFair, 1));
+  EXPECT_TRUE(passes(1));
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
 }
 
 TEST_F(Fairness, IsKeptWhereServersReplaceARepresentativeThatPassesOverAClient) {
   wide_ = WideProtocol::kSteward;
-  EXPECT_TRUE(passes_with(kFair));
+  EXPECT_TRUE(passes());
   EXPECT_GT(world_->machine({0, 1}).server().status().local_view(), 0U);
-}
-
-TEST_F(Fairness, IsKeptByTheTimerOfARepresentativeInVersion7) {
-  rules_ = 7;
-  wide_ = WideProtocol::kSteward;
-  (void)take_probe_counts();
-  EXPECT_TRUE(passes_with(kFair));
-  EXPECT_GT(take_probe_counts().at("representative suspected of censoring"), 0U);
-}
-
-TEST_F(Fairness, IsFoundViolatedInVersion7WhereNobodyWatchesTheLeader) {
-  expect_violation("fairness:");
-  rules_ = 7;
-  EXPECT_FALSE(passes_with(3600s));
-  ASSERT_EQ(violations().size(), 1U);
-  EXPECT_GT(world_->checker().updates_executed(), 100U) << "of the others";
 }
 
 // The wide area orders so little that every update of another site becomes late, and so has

@@ -43,7 +43,6 @@ class PaceCase : public WorldCase {
   using Delay = std::function<Duration(ServerId from, ServerId to, const wire::Envelope& message)>;
 
   static constexpr Duration kFastBeat = 2ms;
-  static constexpr std::uint32_t kVersionWithoutPace = 7;
 
   // Each of these users sends its next update as soon as the last one is answered.
   static WorldOptions with_users(std::uint32_t users) {

@@ -186,24 +186,6 @@ TEST_F(StewardPace, ASiteThatWasCutOffCostsTheOthersNoRepresentative) {
   EXPECT_EQ(status({1, 1}).local_view(), 0U);
 }
 
-TEST_F(StewardPace, RepresentativesFromBeforePaceAreReplacedForTheirAccepts) {
-  WorldOptions options;
-  options.rules = 7;
-  begin(options);
-  for (const SiteId site : {1U, 2U}) world_->inject(Pause{{site, 0}, true});
-  while (views() != Views{views()[0], 1, 1} && world_->now() < 20s) world_->run_for(100ms);
-  for (const SiteId site : {1U, 2U}) world_->inject(Pause{{site, 0}, false});
-  world_->run_for(1s);
-  world_->inject(Upgrade{});
-  world_->run_for(1s);
-  ASSERT_TRUE(status({0, 1}).has_pace());
-  const View leader = views()[0];
-  ASSERT_EQ(views(), (Views{leader, 1, 1}));
-  delay({{1, 1}, {2, 1}}, leaves_site, 300ms);
-  EXPECT_GT(share_of_usual_rate_after(5s), 0.9);
-  EXPECT_EQ(views(), (Views{leader, 2, 2}));
-}
-
 using StewardPaceWithABadClient = PaceCase;
 
 // Follower 1.3 keeps showing a session's second update, and submits the first only after the leader

@@ -19,12 +19,10 @@ class PostponedBatches : public PaceCase {
 
   // Returns the longest wait of the leader site's clients, who write again as soon as they can.
   // On these links, the pause between proposals exceeds the allowance of a local leader.
-  double round_trips_for_a_write(ClusterConfig config, bool postpones) {
+  double round_trips_for_a_write(ClusterConfig config) {
     constexpr Duration kLatency = 300ms;
     config.topology.wide.latency = kLatency;
-    WorldOptions options = with_users(90);
-    if (!postpones) options.rules = kVersionWithoutPostponement;
-    begin(config, options);
+    begin(config, with_users(90));
     run(5s);  // The windows for bodies grow meanwhile.
     const std::vector<Duration>& latencies = world_->clients(0).update_latencies();
     const std::size_t before = latencies.size();
@@ -56,14 +54,12 @@ class PostponedBatches : public PaceCase {
 };
 
 TEST_F(PostponedBatches, KeepTheWindowOpenOnLongLinks) {
-  EXPECT_LT(round_trips_for_a_write(test_cluster(3, 4), true), 1.2);
-  EXPECT_GT(round_trips_for_a_write(test_cluster(3, 4), false), 1.2);
+  EXPECT_LT(round_trips_for_a_write(test_cluster(3, 4)), 1.2);
 }
 
 TEST_F(PostponedBatches, KeepTheWindowOpenUnderTheStewardProtocol) {
   const ClusterConfig config = test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward);
-  EXPECT_LT(round_trips_for_a_write(config, true), 1.2);
-  EXPECT_GT(round_trips_for_a_write(config, false), 1.2);
+  EXPECT_LT(round_trips_for_a_write(config), 1.2);
 }
 
 TEST_F(PostponedBatches, LeaveALoneWriteAboutFourLocalBatches) {

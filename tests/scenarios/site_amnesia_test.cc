@@ -319,7 +319,7 @@ TEST_F(LostSite, ReplacesALeaderThatStopsBeforeItHasOrderedTheAnswers) {
 }
 
 // The leader site is lost when its proposal has reached two others, and its commit one.
-TEST_F(LostSite, ThatAloneHasRaisedTheRulesIsAnsweredByThoseThatExpectThem) {
+TEST_F(LostSite, ThatAloneHasRaisedTheRulesIsAnsweredByTheOthers) {
   make(test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft), 1, 1);
   world_->stop_clients();
   world_->run_for(2s);
@@ -341,9 +341,6 @@ TEST_F(LostSite, ThatAloneHasRaisedTheRulesIsAnsweredByThoseThatExpectThem) {
   all_of<Crash>(0);
   world_->run_for(1s);
   ASSERT_EQ(status(1).rules(), 2U);
-  EXPECT_FALSE(comes_to(2, wire::SITE_ASKS, 5s)) << "one site may lie";
-  EXPECT_EQ(status(2).rules(), 1U);
-  for (const SiteId site : {2U, 3U}) world_->machine({site, 0}).server().expect_rules(Rules(2));
   world_->start_clients();
   EXPECT_TRUE(serves(3));
   EXPECT_EQ(status(3).rules(), 2U);

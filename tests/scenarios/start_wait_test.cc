@@ -46,7 +46,7 @@ class RecoveryCase : public testing::TestWithParam<NamedCluster> {
   }
   bool raises() {
     world_->inject(Upgrade{});
-    return within(30s, [this] { return Rules(status(2).rules()).has(Feature::kUntimedStart); });
+    return within(30s, [this] { return Rules(status(2).rules()).is(Rules::newest()); });
   }
   bool waits_for(SiteId site, SiteId other) {
     const wire::WaitStatus wait = status(site).wait();
@@ -203,7 +203,6 @@ class ComposedStartWait : public RecoveryCase {
     world_->run_for(8s);
     write_without_site_2(0);
     inject_at<Crash>(1);
-    for (const ServerId id : servers_of(1)) world_->machine(id).expect_rules(Rules::oldest());
     world_->disk_faults().lose_site(1, disks);
     inject_at<Restart>(1);
     world_->run_for(1s);
@@ -224,16 +223,6 @@ TEST_P(ComposedStartWait, StrictRecoveryCoversABackupFromBelowVersion2) {
   make_oldest(config);
   restore_from_before_the_raise(Disks::kBackups);
   expect_recovery(1, 0);
-}
-
-TEST_P(ComposedStartWait, ADeclarationLapsesInAClusterBelowVersion2) {
-  make_oldest(GetParam().config);
-  ASSERT_TRUE(serves(2));
-  inject_at<Crash>(1);
-  for (const ServerId id : servers_of(1)) world_->machine(id).declare_restored(true);
-  inject_at<Restart>(1);
-  EXPECT_TRUE(serves(1));
-  EXPECT_TRUE(within(10s, [&] { return !has_start_record(1); }));
 }
 
 TEST_P(ComposedStartWait, ARollingRestartWithTheDeclarationDoesNotOutlastTheWait) {

@@ -81,11 +81,10 @@ class StewardLiveness : public WorldCase {
     world_->stop_clients();
     EXPECT_TRUE(world_->settle(60s)) << where_they_are();
   }
-  void expect_level_soon_after_loss_of_representative(Rules version) {
+  void expect_level_soon_after_loss_of_representative() {
     config_ = steward_cluster();
     config_.timeouts.view_change = 1s;
     WorldOptions options;
-    options.rules = version.number();
     options.workload.users = 36;
     options.workload.think = 20ms;
     world_ = *World::make(config_, options);
@@ -135,12 +134,7 @@ TEST_F(StewardLiveness, ServersThatRestartAndASiteThatWasCutOffKeepTheOthersComp
 
 // The others go on meanwhile, faster than what they did can be asked for in small pieces.
 TEST_F(StewardLiveness, ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon) {
-  expect_level_soon_after_loss_of_representative(Rules::newest());
-}
-
-// Below cluster version 8, a site has no backlog and catches up by reconciliation alone.
-TEST_F(StewardLiveness, ASiteThatLosesItsRepresentativeIsLevelSoonAtVersion7) {
-  expect_level_soon_after_loss_of_representative(Rules(7));
+  expect_level_soon_after_loss_of_representative();
 }
 
 // Snapshots are forgotten in less time than a dead server is waited for.

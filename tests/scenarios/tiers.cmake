@@ -38,7 +38,6 @@ set(ci_scenarios
   Compositions/Bulk.SmallUpdatesOvertakeThoseThatWait/FlatPbft
   Compositions/Bulk.SoDoManyOfAnotherSite/Steward
   Compositions/Bulk.TheLargestUpdateCrossesEachLinkOnce/PaxosOverPbft
-  Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeaderInVersion7/FlatPbft
   Compositions/ComposedStartWait.ARollingRestartWithTheDeclarationDoesNotOutlastTheWait/PaxosOverPaxos
   Compositions/ComposedStartWait.ASiteRestoredFromBelowVersion2WaitsInARaisedCluster/PaxosOverPaxos
   Compositions/ComposedStartWait.StrictRecoveryCoversABackupFromBelowVersion2/PaxosOverPaxos
@@ -49,8 +48,6 @@ set(ci_scenarios
   Compositions/RepairInSite.TakesANewerCheckpointWhenTheOthersHaveMovedOn/PaxosOverPaxos
   Compositions/StartWait.ARestoredSiteWaitsForTheSiteThatKnowsBetter/PaxosOverPbft
   Compositions/StartWait.AnEmptyLeaderSiteWaitsForTheSiteThatKnowsBetter/PaxosOverPbft
-  Compositions/TermsOfVersion7.DoNotEndInAnIdleSite/PaxosOverPbft
-  Compositions/TermsOfVersion7.LeaveASlowLeaderOnlyItsShareOfTheTime/*
   CrashOnly/StableCheckpointAfterMerge.*
   CrossSiteAnswers/AfterFailover.ACrashedServerInEachSiteCostsNothing/1
   Determinism.OtherSeedsGiveOtherTraces
@@ -82,7 +79,6 @@ set(ci_scenarios
   Overload.LargeUpdatesCostAtMostTwiceTheBytesUnderSteward
   Overload.SmallUpdatesCostAtMostTwiceTheBytes
   PaceEdge/*
-  PaceFromVersion7.LeavesNoServerAloneWhoseTermEndedJustBeforeTheRaise
   PaceIsCalm.WhenAByzantineServerUrgesOneImpatientServerToLeave
   PaceIsCalm.WhenAWholeSiteIsAwayForLessThanTheLinkTimeout
   PaceIsCalm.WhileTheWindowsForBodiesGrow*
@@ -142,7 +138,6 @@ set(ci_scenarios
   StewardLiveness.WhatHasExpiredUnderOlderRulesIsWaitedForByNobody
   StewardPace.ASiteThatWasCutOffCostsTheOthersNoRepresentative
   StewardPace.AnOverloadOfSlowLinksReplacesNobody
-  StewardPace.RepresentativesFromBeforePaceAreReplacedForTheirAccepts
   StewardSeeds.ThreeSitesOfFourWithLiars
   Stores/InterruptedRecovery.*
   Stores/RaiseDuringRecovery.*
@@ -221,8 +216,6 @@ set(soak_scenarios
   Compositions/Bulk.SoDoManyOfAnotherSite/FlatPbft
   Compositions/Bulk.SoDoManyOfAnotherSite/PaxosOverPbft
   Compositions/Bulk.WhatItsClientLeavesNoRoomForBehindTheWindowCostsNoLeader/*
-  Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeaderInVersion7/PaxosOverPbft
-  Compositions/Bulk.WhatItsClientLeavesNoRoomForCostsNoLeaderInVersion7/Steward
   Compositions/ComposedStartWait.ARollingRestartWithTheDeclarationDoesNotOutlastTheWait/PaxosOverPbft
   Compositions/ComposedStartWait.ASiteRestoredFromBelowVersion2WaitsInARaisedCluster/PaxosOverPbft
   Compositions/ComposedStartWait.StrictRecoveryCoversABackupFromBelowVersion2/PaxosOverPbft
@@ -245,14 +238,12 @@ set(soak_scenarios
   Compositions/StartWait.AnEmptySiteOfARaisedClusterWaits/PaxosOverPbft
   Compositions/StartWait.AnEmptySiteOfARaisedClusterWaits/Steward
   Compositions/StartWait.StrictRecoveryNeedsNoDeclaration/PaxosOverPbft
-  Compositions/TermsOfVersion7.LeaveASlowLeaderOnlyItsShareOfTheTime/PaxosOverPbft
   CrashOnly/StableCheckpointAfterMerge.ReachesTheServerThatTheSiteNeeds/Paxos
   CrossSiteAnswers/AfterFailover.ACrashedServerInEachSiteCostsNothing/0
   Determinism.ASeedGivesOneTrace
   Determinism.RealSignaturesPassTheSameChecks
   Disks/AllNodesLost.TheSiteRecoversFromTheOthers/1
   Evidence.AServerThatWasDownHearsOfItLater
-  Fairness.IsFoundViolatedInVersion7WhereNobodyWatchesTheLeader
   FastLinks.CarryMoreThanTheBaseWindowInARoundTrip
   FastLinks.NoUpdateIsDroppedAfterAChangeOfTheLocalLeader
   FastLinks.ProposalsKeepTheirSizeInVersion7
@@ -287,7 +278,6 @@ set(soak_scenarios
   Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/10
   Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/300
   Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/40
-  PaceFromVersion7.ReplacesSlowLeadersAfterARollingRestartAndTheRaise
   PaceIsCalm.AfterAShortLossOnABusyLink
   PaceIsCalm.BesideSlanderingFollowers
   PaceIsCalm.WhileALeaderThrottlesAHeavyClientInOneSite
@@ -352,7 +342,6 @@ set(soak_scenarios
   StewardCatchUp.EachServerInstallsOneStateAtHalfLoad
   StewardCatchUp.Survives*
   StewardLiveness.AServerThatWasAwayCatchesUpWhateverOldCheckpointsItIsShown
-  StewardLiveness.ASiteThatLosesItsRepresentativeIsLevelSoonAtVersion7
   StewardLiveness.ASiteThatLosesItsRepresentativeUnderLoadHasAnotherAndIsLevelSoon
   StewardLiveness.ASiteWithADeadServerGetsASnapshotWhileCheckpointsRace
   StewardLiveness.NobodyHasOtherSitesSendItStateThatItsSiteHas

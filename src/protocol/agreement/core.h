@@ -115,10 +115,6 @@ struct SuspectLeader {
   bool skips = false;
 };
 
-// From now on the host judges the leader's speed. The core no longer times single proposals, and
-// behaves as under Options::has_terms. A saved core does not remember this.
-struct HostJudgesSpeed {};
-
 // The host has executed this batch, and has not yet reported a checkpoint that includes it. The
 // core may pass it on to peers that suspect the leader, because the leader may neglect them.
 struct RelayCommit {
@@ -143,8 +139,8 @@ struct PeerReborn {
 };
 
 using Event = std::variant<Received, Propose, TimerFired, CheckpointTaken, SnapshotInstalled,
-                           SnapshotGone, WorkExpected, LinkSkipped, SuspectLeader, HostJudgesSpeed,
-                           RelayCommit, StartVoting, MemoryLost, PeerReborn>;
+                           SnapshotGone, WorkExpected, LinkSkipped, SuspectLeader, RelayCommit,
+                           StartVoting, MemoryLost, PeerReborn>;
 
 // Durable state of a core: records under (sequence, kind), a later one replacing an earlier one.
 struct Record {
@@ -223,12 +219,9 @@ struct Options {
   // of view without progress, up to the cap.
   Duration view_change_timeout{0};
   Duration view_change_cap{0};
-  // All leaders may be slow here, since their disks are: what counts as late grows with each one
-  // that was left for it.
-  bool adapts_lateness = false;
-  // Leaders take turns, so a change of view doubles the timeout only if that has expired. Any other
-  // change halves it if the view has made progress.
-  bool has_terms = false;
+  // The host judges the leader's speed, so the core does not time single proposals. A change of
+  // view then doubles the timeout only if that has expired, and otherwise halves it after progress.
+  bool host_judges_speed = false;
   // Readmission (server/ordering/recovery/readmission.h): may this core vote at once, when did its
   // memory begin, and that of the peers that ever lost theirs.
   bool voting = true;

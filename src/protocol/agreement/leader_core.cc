@@ -58,7 +58,6 @@ void LeaderCore::step(Event event, Actions& actions) {
       [&](SuspectLeader& in) {
         view_changer_.carry_out(suspicion_.on_host_suspects(in.view, in.skips), actions);
       },
-      [&](HostJudgesSpeed& /*in*/) { suspicion_.leave_speed_to_host(); },
       [&](RelayCommit& in) { retransmission_.relay(in, actions); },
       [&](StartVoting& /*in*/) { start_voting(actions); },
       [&](MemoryLost& in) { lose_state(in.since); },

@@ -17,11 +17,8 @@ constexpr int kTicksPerTimeout = 4;
 constexpr std::uint32_t kCalmTicksPerHalving = 2 * kTicksPerTimeout;
 // Of the last 16 proposals.
 constexpr int kMaxLate = 8;
-// Late: after a fourth of the time-out; where leaders are slow one after the other, after all of
-// it.
+// A proposal is late after this part of the timeout.
 constexpr int kLatePart = 4;
-constexpr std::uint32_t kMaxLateDoublings = 2;
-constexpr std::uint32_t kOnTimePerHalving = 1024;
 
 }  // namespace
 
@@ -41,10 +38,6 @@ std::uint32_t ProgressWatch::doublings_to_cap() const {
     ++doublings;
   }
   return doublings;
-}
-
-Duration ProgressWatch::lateness() const {
-  return options_.view_change_timeout / kLatePart * (1 << late_doublings_);
 }
 
 bool ProgressWatch::is_slow() const { return std::popcount(history_) > kMaxLate; }
@@ -72,11 +65,12 @@ void ProgressWatch::rearm(Waiting waiting, View view, Sequence executed, bool le
     const bool none = waiting == Waiting::kNothing;
     actions.timers.push_back({kTimer, none ? std::nullopt : std::optional(timeout(waiting))});
   }
-  leader_due = leader_due && times_proposals_;
+  leader_due = leader_due && !options_.host_judges_speed;
   if (!leader_due) late_ = false;
   if (leader_due != late_armed_) {
     late_armed_ = leader_due;
-    actions.timers.push_back({kLateTimer, leader_due ? std::optional(lateness()) : std::nullopt});
+    const Duration lateness = options_.view_change_timeout / kLatePart;
+    actions.timers.push_back({kLateTimer, leader_due ? std::optional(lateness) : std::nullopt});
   }
 }
 
@@ -126,26 +120,15 @@ bool ProgressWatch::expired() {
 
 void ProgressWatch::late_timer_fired() { late_ = late_armed_; }
 
-void ProgressWatch::leave_speed_to_host() {
-  times_proposals_ = false;
-  history_ = 0;
-  options_.has_terms = true;
-}
-
 bool ProgressWatch::proposal_came() {
   if (!enabled()) return false;
   history_ = static_cast<std::uint16_t>(history_ << 1 | (late_ ? 1 : 0));
-  on_time_ = late_ ? 0 : on_time_ + 1;
   late_ = false;
-  if (on_time_ >= kOnTimePerHalving && late_doublings_ > 0) {
-    --late_doublings_;
-    on_time_ = 0;
-  }
   return is_slow();
 }
 
 void ProgressWatch::changing() {
-  if (std::exchange(has_expired_, false) || !options_.has_terms) {
+  if (std::exchange(has_expired_, false) || !options_.host_judges_speed) {
     doublings_ = std::min(doublings_ + 1, kMaxDoublings);
   } else if (progress_ > 0 && doublings_ > 0) {
     --doublings_;  // Otherwise each rotation past a crashed server would double the timeout.
@@ -154,9 +137,6 @@ void ProgressWatch::changing() {
 }
 
 void ProgressWatch::installed() {
-  if (options_.adapts_lateness && is_slow()) {
-    late_doublings_ = std::min(late_doublings_ + 1, kMaxLateDoublings);
-  }
   history_ = 0;
   late_ = false;
 }

@@ -50,14 +50,11 @@ class ProgressWatch {
   // resets the timeout.
   void end_back_offs(bool does);
 
-  // No proposal counts as late any more, and only an expiry doubles the timeout.
-  void leave_speed_to_host();
-
   // A proposal came. True when the leader has been late too often.
   bool proposal_came();
 
-  void changing();  // to another view: doubles the timeout, but see Options::has_terms
-  // A view: its leader begins with a clean record, and with more time after a slow one.
+  void changing();  // to another view: doubles the timeout, but see Options::host_judges_speed
+  // A view: its leader begins with a clean record.
   void installed();
 
   void encode(Bytes& out) const;
@@ -74,7 +71,6 @@ class ProgressWatch {
   void note_progress(Sequence executed);
   std::uint32_t doublings_to_cap() const;
   Duration timeout(Waiting waiting) const;
-  Duration lateness() const;
   bool is_slow() const;
 
   Options options_;
@@ -82,14 +78,10 @@ class ProgressWatch {
   std::uint32_t doublings_ = 0;
   Sequence executed_ = 0;
   Sequence progress_ = 0;  // batches executed since the last doubling or halving
-  bool times_proposals_ = true;
   bool late_armed_ = false;
   bool late_ = false;          // the proposal that is due
   std::uint16_t history_ = 0;  // of the last proposals: a bit for each that came late
-  // Where lateness adapts, which is never where it is part of a replicated state.
-  std::uint32_t late_doublings_ = 0;
-  std::uint32_t on_time_ = 0;  // proposals, one after the other
-  bool has_expired_ = false;   // since the last progress or change; it matters only with terms
+  bool has_expired_ = false;   // since the last progress or change
 
   // The members after this one keep their first values while it is false. It is saved, so that a
   // restored core does not take its next step for the raise.

@@ -63,7 +63,6 @@ class Suspicion {
   void load();  // It takes the agreement from the log, after the view has been loaded.
   void set_rules(Rules rules);
   void expect_work(bool expected) { expects_work_ = expected; }
-  void leave_speed_to_host() { watch_.leave_speed_to_host(); }
   void on_proposal() { leader_is_slow_ = watch_.proposal_came(); }
   void on_status(PeerId peer, const wire::Status& status);
   void on_late_timer() { watch_.late_timer_fired(); }

@@ -384,9 +384,10 @@ TEST(PbftViews, ALeaderThatIsLateAgainAndAgainIsLeft) {
 }
 
 TEST(PbftViews, AHostThatJudgesSpeedDecidesAloneAboutALateLeader) {
-  Driver peer(Protocol::kPbft, four(2));
+  Options options = four(2);
+  options.host_judges_speed = true;
+  Driver peer(Protocol::kPbft, options);
   peer.step(WorkExpected{true});
-  peer.step(HostJudgesSpeed{});
   for (Sequence n = 1; n <= 12; ++n) {
     peer.step(TimerFired{ProgressWatch::kLateTimer});
     peer.receive(0, pre_prepare(0, n, kA), kA);
@@ -398,10 +399,10 @@ TEST(PbftViews, AHostThatJudgesSpeedDecidesAloneAboutALateLeader) {
   EXPECT_EQ(peer.core().progress().view, 1U);
 }
 
-TEST(ProgressWatch, OnlyAnExpiryDoublesTheTimeoutOnceTheHostJudgesSpeed) {
-  const Options options = four(2);
+TEST(ProgressWatch, OnlyAnExpiryDoublesTheTimeoutIfTheHostJudgesSpeed) {
+  Options options = four(2);
+  options.host_judges_speed = true;
   ProgressWatch watch(options);
-  watch.leave_speed_to_host();
   const auto timeout_in = [&](View view) {
     Actions actions;
     watch.changing();
@@ -412,36 +413,9 @@ TEST(ProgressWatch, OnlyAnExpiryDoublesTheTimeoutOnceTheHostJudgesSpeed) {
   EXPECT_EQ(timeout_in(1), options.view_change_timeout);
   EXPECT_TRUE(watch.expired());
   EXPECT_EQ(timeout_in(2), 2 * options.view_change_timeout);
-}
-
-// Where each leader is as slow as the one before, they get more time, up to the whole time-out.
-TEST(ProgressWatch, LearnsHowSlowLeadersAre) {
-  Options options = four(2);
-  options.adapts_lateness = true;
-  ProgressWatch watch(options);
-  const auto lateness = [&] {
-    Actions actions;
-    watch.rearm(ProgressWatch::Waiting::kNothing, 0, 0, false, actions);
-    watch.rearm(ProgressWatch::Waiting::kProgress, 0, 0, true, actions);
-    const auto set = std::find_if(actions.timers.rbegin(), actions.timers.rend(),
-                                  [](auto& one) { return one.timer == ProgressWatch::kLateTimer; });
-    return set->after.value();
-  };
-  const Duration longest = options.view_change_timeout;
-  for (const Duration allowed : {longest / 4, longest / 2, longest, longest}) {
-    EXPECT_EQ(lateness(), allowed);
-    bool slow = false;
-    for (int i = 0; i < 9; ++i) {
-      watch.late_timer_fired();
-      slow = watch.proposal_came();
-      (void)lateness();
-    }
-    EXPECT_TRUE(slow);
-    watch.changing();
-    watch.installed();
-  }
-  for (int i = 0; i < 1024; ++i) (void)watch.proposal_came();
-  EXPECT_EQ(lateness(), longest / 2);
+  Actions actions;
+  watch.rearm(ProgressWatch::Waiting::kProgress, 2, 1, true, actions);
+  EXPECT_EQ(timeout_in(3), options.view_change_timeout) << "the view has made progress";
 }
 
 TEST(PbftViews, TheHostsSuspicionCountsForItsViewAlone) {

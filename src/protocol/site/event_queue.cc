@@ -197,9 +197,9 @@ bool EventQueue::add_timeout(wire::LmTimeout timeout) {
   return true;
 }
 
-bool EventQueue::add_renewal(const RenewalSlot& slot, Bytes event, bool watched) {
+bool EventQueue::add_renewal(const RenewalSlot& slot, Bytes event) {
   if (drawn_renewals_.contains(slot) || renewals_.contains(slot)) return false;
-  renewals_[slot] = {std::move(event), ++last_stamp_, watched, clock_()};
+  renewals_[slot] = {std::move(event), ++last_stamp_, clock_()};
   return true;
 }
 
@@ -231,8 +231,7 @@ bool EventQueue::has_update(const std::function<bool(const UpdateKey&)>& what) c
 
 bool EventQueue::has_work() const {
   const auto waits = [](const auto& entry) { return !entry.second.waiting.empty(); };
-  const auto is_watched = [](const auto& entry) { return entry.second.watched; };
-  return !timeouts_.empty() || std::ranges::any_of(renewals_, is_watched) ||
+  return !timeouts_.empty() || !renewals_.empty() ||
          std::any_of(clients_.begin(), clients_.end(), waits) ||
          std::any_of(links_.begin(), links_.end(),
                      [this](const auto& entry) { return has_urgent_data(entry.second); });
@@ -303,7 +302,7 @@ std::vector<EventQueue::Waiting> EventQueue::waiting(std::size_t max_updates) co
     add(waiting.stamp, waiting.since).timeout = waiting.timeout.SerializeAsString();
   }
   for (const auto& [slot, waiting] : renewals_) {
-    if (waiting.watched) add(waiting.stamp, waiting.since).renewal = waiting.event;
+    add(waiting.stamp, waiting.since).renewal = waiting.event;
   }
   return out;
 }

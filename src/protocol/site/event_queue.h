@@ -48,9 +48,9 @@ class EventQueue {
   void hurry_update(const UpdateKey& key, Bytes signed_update, ServerIndex by);
   bool add_site_data(std::shared_ptr<const wire::SiteData> data);
   bool add_timeout(wire::LmTimeout timeout);
-  // A message or an order of a key renewal, as an encoded LmEvent. The leader is held to it only if
-  // it is `watched`. False when one is known for this slot already.
-  bool add_renewal(const RenewalSlot& slot, Bytes event, bool watched);
+  // A message or an order of a key renewal, as an encoded LmEvent. False when one is known for
+  // this slot already.
+  bool add_renewal(const RenewalSlot& slot, Bytes event);
 
   bool empty() const;
   // Returns whether something waits that the site has to order. That excludes what is held back or
@@ -236,7 +236,6 @@ class EventQueue {
   struct WaitingRenewal {
     Bytes event;
     std::uint64_t stamp = 0;
-    bool watched = false;
     Duration since{0};
   };
   std::map<RenewalSlot, WaitingRenewal> renewals_;

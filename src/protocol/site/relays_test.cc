@@ -57,7 +57,7 @@ TEST_F(RelaysTest, RequestsDoNotAddUpAndSurviveASnapshot) {
   relays_.on_request(2, 10);
   relays_.on_request(2, 10);
   relays_.collect(page);
-  Relays loaded(links_);
+  Relays loaded(application_, links_);
   loaded.load(page);
   EXPECT_EQ(loaded.askers(10 + Relays::kLasts), std::vector<SiteId>{2});
   EXPECT_TRUE(loaded.askers(11 + Relays::kLasts).empty());

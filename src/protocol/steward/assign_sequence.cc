@@ -81,7 +81,7 @@ void AssignSequence::propose(const std::vector<wire::BatchPtr>& batches) {
   if (!first) return context_.reject(counters::kCannotPropose);
   for (std::size_t done = 0; done < batches.size();) {
     const auto rest = std::span(batches).subspan(done);
-    const std::size_t count = context_.options.aggregates() ? fitting_round(rest) : 1;
+    const std::size_t count = context_.options.aggregates ? fitting_round(rest) : 1;
     pre_prepare(*first + done, rest.first(count));
     done += count;
   }
@@ -144,10 +144,9 @@ bool AssignSequence::admissible(Sequence n, const crypto::Digest& digest) const 
   return true;
 }
 
-// Older programs refuse the certificate of an aggregated round, so none may exist before the raise.
 bool AssignSequence::admissible(const Message& pre_prepare) const {
   const std::vector<wire::BatchPtr>& batches = pre_prepare.round;
-  if (batches.size() > 1 && !context_.options.aggregates()) {
+  if (batches.size() > 1 && !context_.options.aggregates) {
     context_.reject(counters::kPrePrepareAggregated);
     return false;
   }

@@ -57,7 +57,6 @@ class StewardCore : public Core {
   void on(const TimerFired& event);
   void on(const WorkExpected& event) { context_.work_expected = event.expected; }
   void on(const Progressed& event) {
-    context_.given_outside.check_hearing(event.checks_hearing);
     const bool executed = std::exchange(context_.updates, event.updates) != event.updates;
     if (executed || event.served) time_outs_.on_progress();
   }

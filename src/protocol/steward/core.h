@@ -49,8 +49,8 @@ struct Options {
   // May the leader's copy of this ordered batch still be travelling? Then no other is given.
   std::function<bool(const wire::Batch&, SiteId to)> is_on_its_way = [](const wire::Batch&,
                                                                         SiteId) { return false; };
-  // May a local round cover several sequence numbers? Once true, it stays true.
-  std::function<bool()> aggregates = [] { return false; };
+  // May a local round cover several sequence numbers?
+  bool aggregates = false;
   // Sequence number 1 is an empty batch in every view, and a server promises nothing else until it
   // is ordered. A site that loses its disks before others have heard of it can thus start anew.
   bool opens_with_empty_batch = false;
@@ -82,7 +82,6 @@ struct Progressed {
   std::uint64_t updates = 0;
   // An update that the host waited for has been ordered, and could not be executed.
   bool served = false;
-  bool checks_hearing = false;  // The cluster version has Feature::kHearingChecks.
 };
 // The representative passes over somebody while it serves others: as if its time were up, and for
 // as long as it represents the site.

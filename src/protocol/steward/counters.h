@@ -43,7 +43,7 @@ inline constexpr metrics::Counter kPrePrepareOtherView{{
     "A Pre-Prepare did not fit the views, their representative or this site's role."}};
 inline constexpr metrics::Counter kPrePrepareAggregated{{
     "hierarchy_pre_prepare_aggregated", kMessages, "pre-prepare: aggregated",
-    "A Pre-Prepare covered several sequence numbers before the cluster allowed that."}};
+    "A Pre-Prepare covered several sequence numbers although the protocol is not optimised."}};
 inline constexpr metrics::Counter kPrepareOtherView{{
     "hierarchy_prepare_other_view", kMessages, "prepare: not of these views",
     "A Prepare did not fit the views, their representative or this site's role."}};

@@ -8,7 +8,7 @@ bool GivenOutside::take(ServerId to, Sequence n, const crypto::Digest& digest) {
   Given& given = given_[to];
   if (given.batches.emplace(n, digest).second) return true;
   if (given.since < given.pause || given.may_be_deaf) return false;
-  given.may_be_deaf = checks_hearing_;
+  given.may_be_deaf = true;
   const bool often = given.since < 2 * kLongestPause;
   given.pause = often ? std::min(2 * given.pause, kLongestPause) : kFirstPause;
   given.since = 0;

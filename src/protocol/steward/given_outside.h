@@ -25,8 +25,6 @@ class GivenOutside {
   // `horizon`: nothing up to there is given any more.
   void tick(Sequence horizon, std::uint32_t ticks = 1);
 
-  // This says whether the cluster version has Feature::kHearingChecks.
-  void check_hearing(bool does) { checks_hearing_ = does; }
   // It returns true if that server is to be sent a HearingCheck, at most once between two ticks.
   bool take_check(ServerId to);
   void on_heard_by(ServerId server) { given_[server].may_be_deaf = false; }
@@ -40,7 +38,6 @@ class GivenOutside {
     bool is_checked = false;  // since the last tick
   };
   std::map<ServerId, Given> given_;
-  bool checks_hearing_ = false;
 };
 
 }  // namespace steward::hierarchy

@@ -17,19 +17,20 @@ TEST(GivenOutside, TheSameOnlyAfterPausesThatGrow) {
     ++waited;
     given.tick(0);
     if (given.take({1, 0}, 7, kDigest)) pauses.push_back(std::exchange(waited, 0));
+    given.on_heard_by({1, 0});
   }
   EXPECT_LE(pauses[0], 10);
   EXPECT_GE(pauses[1], 2 * pauses[0] - 1);
   EXPECT_EQ(pauses.back(), 640);
   for (int i = 0; i < 1300; ++i) given.tick(0);
   EXPECT_TRUE(given.take({1, 0}, 7, kDigest));
+  given.on_heard_by({1, 0});
   for (int i = 0; i < 10; ++i) given.tick(0);
   EXPECT_TRUE(given.take({1, 0}, 7, kDigest)) << "it has not asked again for long";
 }
 
 TEST(GivenOutside, ThePauseGrowsOnlyForAServerThatHears) {
   GivenOutside given;
-  given.check_hearing(true);
   const auto copies_in = [&given](int ticks, bool hears) {
     int copies = 0;
     for (; ticks > 0; --ticks, given.tick(0)) {

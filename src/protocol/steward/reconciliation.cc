@@ -124,7 +124,6 @@ void Reconciliation::on_standing(ServerId from, const proto::Standing& standing)
   give_ordered(from, standing);
 }
 
-// It answers at any cluster version, because the asker may have executed a raise before it has.
 void Reconciliation::on_hearing_check(ServerId from, const proto::HearingCheck& check) {
   if (check.is_answer()) return context_.given_outside.on_heard_by(from);
   if (answered_[from]++ >= kAnswers) return context_.reject(counters::kExcessStanding);

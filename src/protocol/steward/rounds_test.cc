@@ -220,7 +220,7 @@ TEST(StewardRounds, AFollowerPreparesOnlyWhatItMayVoteForEntirely) {
   EXPECT_EQ(prepares_signed(sites), 2U);
 }
 
-TEST(StewardRounds, NoneIsSentOrPreparedBeforeVersion8) {
+TEST(StewardRounds, NoneIsSentOrPreparedWithoutTheOption) {
   SitesOptions options;
   options.aggregates = false;
   Sites correct(options);

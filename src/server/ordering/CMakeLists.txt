@@ -1,5 +1,5 @@
 steward_library(ordering
-  SOURCES awaited.cc empty_batches.cc evidence_keeper.cc flow_control.cc leader_term.cc
+  SOURCES awaited.cc empty_batches.cc evidence_keeper.cc flow_control.cc
     operator_commands.cc ordering.cc recovery/peer_records.cc promises.cc recovery/readmission.cc
     site_signer.cc recovery/start_wait.cc transit.cc updates.cc recovery/voting_gate.cc
     composed/checkpoint_votes.cc composed/composed_ordering.cc composed/early_votes.cc
@@ -23,7 +23,7 @@ steward_library(ordering
 steward_test(ordering
   SOURCES awaited_test.cc recovery/births_test.cc empty_batches_test.cc evidence_keeper_test.cc
     convicts_test.cc lead/lead_test.cc
-    flow_control_test.cc leader_term_test.cc ordering_test.cc recovery/peer_records_test.cc
+    flow_control_test.cc ordering_test.cc recovery/peer_records_test.cc
     recovery/readmission_backup_test.cc recovery/readmission_reach_test.cc
     recovery/readmission_swarm_test.cc recovery/readmission_test.cc site_signer_test.cc
     recovery/start_wait_test.cc transit_test.cc updates_test.cc recovery/voting_gate_test.cc

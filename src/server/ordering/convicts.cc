@@ -7,11 +7,9 @@
 
 namespace steward::ordering {
 
-void Convicts::follow(Rules rules) {
-  const bool is_known = rules.has(Feature::kConvictedIgnored);
-  acts_ = is_known && !epoch_.hears_convicted;
-  evidence_.ignore_at_most(acts_ ? epoch_.site().faults : 0);
-  if (!is_known || !evidence_.has_convicted_server() || told_ == box_.ignored()) return;
+void Convicts::follow() {
+  evidence_.ignore_at_most(epoch_.hears_convicted ? 0 : epoch_.site().faults);
+  if (!evidence_.has_convicted_server() || told_ == box_.ignored()) return;
   if (epoch_.hears_convicted) probe<"server is told to hear a convict">();
   told_ = box_.ignored();
   // The Steward protocol has no links, and installs a local view without its representative.
@@ -66,7 +64,8 @@ std::set<ServerId> Convicts::of_other_sites() const {
 // If more than F sites are convicted, each might be suspected in its turn, and no view would last.
 bool Convicts::is_site_convicted(SiteId site) const {
   const std::set<SiteId>& sites = evidence_.convicted_sites();
-  return acts_ && sites.contains(site) && sites.size() <= epoch_.cluster.site_faults;
+  return !epoch_.hears_convicted && sites.contains(site) &&
+         sites.size() <= epoch_.cluster.site_faults;
 }
 
 bool Convicts::skips(View view, ServerIndex leader) {

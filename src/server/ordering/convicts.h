@@ -9,7 +9,6 @@
 #include <set>
 #include <vector>
 
-#include "common/features.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/evidence_keeper.h"
 #include "server/step/outbox.h"
@@ -24,7 +23,7 @@ class Convicts {
       : epoch_(epoch), evidence_(evidence), box_(box) {}
 
   // Call it at the end of each step, before anything asks the outbox who is ignored.
-  void follow(Rules rules);
+  void follow();
   void on_message(ServerId from, const wire::Convicted& message);
   // A server that asks about its link may have missed this server's list.
   void on_link_question(ServerId from);
@@ -44,7 +43,6 @@ class Convicts {
   const EpochConfig& epoch_;
   EvidenceKeeper& evidence_;
   step::Outbox& box_;
-  bool acts_ = false;  // The cluster version has the feature, and no operator has turned it off.
   std::optional<std::set<ServerIndex>> told_;
   std::optional<View> told_in_;
   std::map<ServerId, std::set<ServerIndex>> heard_;       // It holds the last list of each sender.

@@ -11,13 +11,13 @@ class ConvictsTest : public PartTest {
 
   ConvictsTest()
       : PartTest({0, 1}, site::testing::cluster(4, 4, LocalProtocol::kPbft, WideProtocol::kPbft)) {
-    convicts_.follow(Rules::newest());
+    convicts_.follow();
   }
 
   void convict(std::uint32_t leader, bool is_site = false) {
     evidence_.keep({is_site, leader, leader, 1, "a", "proof of a"},
                    {is_site, leader, leader, 1, "b", "proof of b"});
-    convicts_.follow(Rules::newest());
+    convicts_.follow();
   }
   void hear(ServerId from, const Servers& servers) {
     wire::Convicted message;
@@ -63,17 +63,6 @@ TEST_F(ConvictsTest, AStoredShareOfRelease01MayBeOfAnotherDealing) {
   share.set_dealing("dealing");
   load();
   EXPECT_EQ(box_.ignored(), Servers{2});
-}
-
-TEST_F(ConvictsTest, IgnoresNobodyAndSendsNothingUnderVersion7) {
-  convicts_.follow(Rules(7));
-  evidence_.keep(2, wire::OFFENCE_WRONG_DEAL, {});
-  convicts_.follow(Rules(7));
-  convicts_.on_link_question({1, 0});
-  EXPECT_EQ(box_.ignored(), Servers{});
-  EXPECT_TRUE(box_.output().sends.empty());
-  convicts_.follow(Rules::newest());
-  EXPECT_EQ(told(), Servers{2});
 }
 
 TEST_F(ConvictsTest, IgnoresNobodyOnceMoreThanFServersAreConvicted) {

@@ -77,8 +77,6 @@ class Ordering {
   // The server is about to stop. If this returns true, a later step says when it has handed over.
   virtual bool hand_over() { return false; }
   virtual void move_lead(const wire::LeadRequest& /*request*/) {}
-  // The store is marked for this cluster version, so other sites may have raised it.
-  virtual void expect_rules(Rules rules) = 0;
 
   // --- The end of a step
 

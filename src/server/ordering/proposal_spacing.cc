@@ -32,7 +32,7 @@ bool has_room_for_spacing(const ClusterConfig& config) {
 }  // namespace
 
 Duration ProposalSpacing::pause_for(Duration round_trip) const {
-  if (!is_enabled_) return Duration(0);
+  if (!has_room_for_spacing(config_)) return Duration(0);
   const OrderingConfig& ordering = config_.ordering;
   return std::min(round_trip / (ordering.wide_window - unspaced_proposals(ordering)),
                   config_.timeouts.view_change / kLongestPausePart);
@@ -40,10 +40,10 @@ Duration ProposalSpacing::pause_for(Duration round_trip) const {
 
 void ProposalSpacing::follow(const Position& now) {
   const OrderingConfig& ordering = config_.ordering;
-  is_enabled_ = now.rules.has(Feature::kPostponedBatches) && has_room_for_spacing(config_);
   const Sequence before = std::exchange(proposed_, now.proposed);
   const Duration time = box_.now();
-  if (!is_enabled_ || !now.leads || time == Duration(0)) {  // The first step has no time.
+  if (!has_room_for_spacing(config_) || !now.leads ||
+      time == Duration(0)) {  // The first step has no time.
     timed_.reset();
     round_trips_.clear();
     pause_ = next_proposal_ = Duration(0);

@@ -9,7 +9,6 @@
 #include <optional>
 #include <utility>
 
-#include "common/features.h"
 #include "common/ids.h"
 #include "common/time.h"
 #include "server/step/outbox.h"
@@ -21,7 +20,6 @@ namespace steward::ordering {
 class ProposalSpacing {
  public:
   struct Position {
-    Rules rules = Rules::oldest();
     bool leads = false;  // The proposals are those of this server or its site.
     Sequence proposed = 0;
     Sequence committed = 0;
@@ -48,7 +46,6 @@ class ProposalSpacing {
   const ClusterConfig& config_;
   step::Outbox& box_;
   step::Timer timer_;
-  bool is_enabled_ = false;
   Sequence proposed_ = 0;
   std::optional<std::pair<Sequence, Duration>> timed_;  // This proposal was made then.
   std::deque<Duration> round_trips_;

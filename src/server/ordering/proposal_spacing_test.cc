@@ -34,7 +34,7 @@ class ProposalSpacingTest : public PartTest {
 
   ClusterConfig config_ = three_sites_with_long_log();
   ProposalSpacing spacing_{config_, box_};
-  ProposalSpacing::Position now_{Rules::newest(), true};
+  ProposalSpacing::Position now_{true};
 };
 
 TEST_F(ProposalSpacingTest, TheWindowLastsForOneRoundTrip) {
@@ -80,12 +80,7 @@ TEST_F(ProposalSpacingTest, ASiteThatLosesTheLeadForgetsItsTimes) {
   EXPECT_EQ(spacing_.pause(), 0ms);
 }
 
-TEST_F(ProposalSpacingTest, DoesNothingInVersion8OrWithASmallWindow) {
-  now_.rules = Rules(8);
-  commit_one_in(240ms);
-  commit_one_in(240ms);
-  EXPECT_EQ(spacing_.pause(), 0ms);
-  now_.rules = Rules::newest();
+TEST_F(ProposalSpacingTest, DoesNothingWithASmallWindow) {
   config_.ordering.wide_window = 7;
   commit_one_in(240ms);
   commit_one_in(240ms);

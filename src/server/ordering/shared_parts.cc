@@ -19,7 +19,6 @@ SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& s
       flow(epoch.cluster, window),
       spacing(epoch.cluster, box),
       empty_batches(empty_batch_options, box),
-      term(epoch.cluster, box),
       last_leaders(epoch, stored.leaders, box),
       beats(epoch, box),
       site_echoes(epoch, beats, box),
@@ -43,7 +42,7 @@ void SharedParts::on_timer(step::TimerName timer) {
     case Own::kStartWait:
       return start_wait.on_timer();
     case Own::kTerm:
-      return term.on_timer();
+      return;
     case Own::kSynced:
       return beats.on_timer(timer.number);
     case Own::kSiteEcho:
@@ -73,10 +72,10 @@ std::set<ServerId> SharedParts::avoided_servers() const {
   return avoided;
 }
 
-void SharedParts::seal_output(bool may_promise, bool is_paced, step::Output& output) {
+void SharedParts::seal_output(bool may_promise, step::Output& output) {
   lead.watch_output();
   gate.seal_output(may_promise);
-  if (is_paced) beats.time_work();
+  beats.time_work();
   transit.finish(output);
   detours.copy_output(lead.is_busy());
 }

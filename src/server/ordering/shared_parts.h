@@ -13,7 +13,6 @@
 #include "server/ordering/last_leaders.h"
 #include "server/ordering/lead/detours.h"
 #include "server/ordering/lead/lead.h"
-#include "server/ordering/leader_term.h"
 #include "server/ordering/pace/beats.h"
 #include "server/ordering/pace/impatience.h"
 #include "server/ordering/pace/site_echoes.h"
@@ -55,7 +54,7 @@ struct SharedParts {
   // No update should be forwarded to these servers.
   std::set<ServerId> avoided_servers() const;
   // Ends the step. Promises are withheld unless the server `may_promise`.
-  void seal_output(bool may_promise, bool is_paced, step::Output& output);
+  void seal_output(bool may_promise, step::Output& output);
   void add_status(wire::PaceStatus& status) const;
   void check_invariants() const;
 
@@ -70,7 +69,6 @@ struct SharedParts {
   FlowControl flow;
   ProposalSpacing spacing;
   EmptyBatches empty_batches;
-  LeaderTerm term;
   LastLeaders last_leaders;
   Beats beats;
   SiteEchoes site_echoes;

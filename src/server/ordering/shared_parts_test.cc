@@ -19,12 +19,5 @@ TEST_F(SharedPartsTest, AFullLogClosesTheWindowOfTheSameParts) {
   parts_.check_invariants();
 }
 
-TEST_F(SharedPartsTest, ATimerReachesOnlyThePartThatOwnsIt) {
-  parts_.on_timer({step::TimerClass::kTransit});
-  EXPECT_FALSE(parts_.term.has_expired());
-  parts_.on_timer({step::TimerClass::kTerm});
-  EXPECT_TRUE(parts_.term.has_expired());
-}
-
 }  // namespace
 }  // namespace steward::ordering

@@ -109,9 +109,6 @@ class Server {
   // It takes no part until other servers have given it the records that it needs to start.
   virtual bool waits_for_repair() const = 0;
 
-  // Its store is marked for these rules, so an operator may have raised them at other sites.
-  virtual void expect_rules(Rules rules) = 0;
-
   // Aborts when an invariant of this server or a core in it does not hold.
   virtual void check_invariants() const = 0;
 };

@@ -50,7 +50,6 @@ class Node final : public replica::Server {
   }
   bool voting() const override { return ordering_.voting(); }
   bool waits_for_repair() const override { return !has_started_; }
-  void expect_rules(Rules rules) override { ordering_.expect_rules(rules); }
   void check_invariants() const override;
 
  private:

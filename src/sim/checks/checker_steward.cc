@@ -35,9 +35,6 @@ void Checker::server_said(ServerId server, const wire::hierarchy::ServerMessage&
     if (round == rounds_.end() || round->second.size() != vote.following() + 1) {
       return violation("one word: server " + to_string(server) + " votes for an unknown round");
     }
-    if (!first_.rules().has(Feature::kAggregatedRounds)) {
-      violation("version: server " + to_string(server) + " aggregates a round before the raise");
-    }
     for (const crypto::Digest& digest : round->second) {
       server_voted(server, slot, digest.str(), encoded);
       ++slot.sequence;

@@ -76,8 +76,7 @@ void ConvictCheck::note_sent(const step::Outgoing& sent) {
 
 void ConvictCheck::look(replica::Server& server) {
   const wire::StatusReply status = server.status();
-  takes_lists_ =
-      !server.waits_for_repair() && Rules(status.rules()).has(Feature::kConvictedIgnored);
+  takes_lists_ = !server.waits_for_repair();
   check_ignored(status);
   const bool votes = takes_lists_ && server.voting() && !status.fork().stopped();
   check_leader(status, votes);

@@ -152,7 +152,6 @@ void Machine::start() {
         checker_->violation("admission: server " + to_string(self_) + " " + what);
       });
   if (env_.throttles) heavy_keys_.emplace(config());
-  server_->expect_rules(expected_rules_);
   step::Output output = server_->start();
   if (abandons(output)) return;
   observe(output);
@@ -494,11 +493,6 @@ void Machine::jump_clock(Duration by) {
     env_.events.cancel(event);
     set_timer(timer, std::max(env_.events.now(), event.when - by));
   }
-}
-
-void Machine::expect_rules(Rules rules) {
-  expected_rules_ = rules;
-  if (running()) server_->expect_rules(rules);
 }
 
 void Machine::leave() {

@@ -113,10 +113,7 @@ class Machine {
   // A backup of the disk as it is now; and, while it does not run, an empty disk, the backup, or
   // another one.
   void back_up() { backup_ = disk_.image(); }
-  void wipe() {
-    replace_disk({});
-    expected_rules_ = Rules::oldest();
-  }
+  void wipe() { replace_disk({}); }
   void replace_disk(Disk::Image image) {
     disk_.replace(std::move(image));
     start_conditions_.reset();
@@ -158,7 +155,6 @@ class Machine {
   void set_clock(std::uint32_t percent) { clock_percent_ = percent; }
   // Timers run out so much earlier, or later.
   void jump_clock(Duration by);
-  void expect_rules(Rules rules);      // an operator has marked its store
   void rest(std::set<Bytes> clients);  // throttles these keys until others are named
 
   void receive(ServerId from, const Frame& sent);
@@ -234,7 +230,6 @@ class Machine {
   Disk::Image backup_;
   std::uint64_t jobs_ = 0;
   std::uint64_t runs_ = 0;
-  Rules expected_rules_ = Rules::oldest();
   bool is_declared_restored_ = false;
   bool hears_convicted_ = false;
   std::shared_ptr<ConvictCheck> convict_check_;  // of this run, if the server is correct

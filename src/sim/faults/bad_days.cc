@@ -83,8 +83,7 @@ void add_slow_leader_site(DrawnRun& run, Duration duration, Random& random) {
   TimeoutConfig& timeouts = run.config.timeouts;
   const Duration usual = TimeoutConfig().view_change;
   const bool is_patient = Random(random).fork().below(2) == 0 &&
-                          std::min(timeouts.fair, timeouts.view_change_cap) >= usual &&
-                          timeouts.leader_term == Duration(0);
+                          std::min(timeouts.fair, timeouts.view_change_cap) >= usual;
   if (is_patient) timeouts.view_change = std::max(timeouts.view_change, usual);
   const Duration sync = is_patient ? kSyncOfSlowSite / 2 : kSyncOfSlowSite;
   const auto times =

@@ -38,9 +38,6 @@ void raise_to_valid_limits(ClusterConfig& config) {
   TimeoutConfig& timeouts = config.timeouts;
   timeouts.view_change =
       std::max({timeouts.view_change, 2 * timeouts.status_interval, timeouts.idle_status_interval});
-  if (timeouts.leader_term != Duration(0)) {
-    timeouts.leader_term = std::max(timeouts.leader_term, timeouts.view_change);
-  }
 }
 
 }  // namespace

@@ -16,7 +16,6 @@ inline constexpr std::array kFeaturesOfOrdering = {
     Feature::kRestartHandshake,
     Feature::kShareEpochRecovery,
     Feature::kFreshDealKeys,
-    Feature::kNameInClusterId,
     Feature::kNoRepeatedLargeMessages,
     Feature::kWideLogLimit,
     Feature::kRequestedWideCheckpoint,

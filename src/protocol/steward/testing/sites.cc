@@ -78,7 +78,7 @@ Options Sites::core_options(ServerId self) const {
   options.checkpoint_interval = options_.checkpoint_interval;
   options.t1 = options_.t1;
   options.opens_with_empty_batch = options_.opens_with_empty_batch;
-  options.aggregates = [aggregates = options_.aggregates] { return aggregates; };
+  options.aggregates = options_.aggregates;
   return options;
 }
 

@@ -91,7 +91,7 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
 // --- starting
 
 Status ComposedOrdering::open_core(const std::vector<agreement::Record>& log) {
-  return agreement_.open(log, gate_, term_.is_enabled());
+  return agreement_.open(log, gate_);
 }
 
 bool ComposedOrdering::load(const step::OrderingPages& pages) {
@@ -161,7 +161,6 @@ void ComposedOrdering::on_vote(ServerId from, const verify::ExpiredTimer& in) {
 // A server that lags may lack messages that its site has long had. The links to a site that catches
 // up are full, and a new pair would only repeat what is in them.
 void ComposedOrdering::on_pace_message(ServerId from, const wire::PaceMessage& in) {
-  if (!is_paced()) return;
   shared_.on_pace_message(from, in);
   if (shared_.conditions.take_change() || in.has_convicted()) {
     router_.avoid(shared_.avoided_servers());
@@ -226,7 +225,7 @@ void ComposedOrdering::on_site_data(ServerId from, const verify::SiteDataReceive
 }
 
 void ComposedOrdering::on_introduction(ServerId from, const verify::Introduced& in) {
-  if (recovery_.on_message(from, in.body, voting())) return;
+  if (recovery_.on_message(from, in.body)) return;
   const agreement::Progress now = agreement_.progress();
   if (in.body.has_awaited()) {
     return empty_batches_.ask(from, in.body.awaited().sequence(), now.stable, now.committed);
@@ -295,16 +294,14 @@ void ComposedOrdering::on_watch_timer() {
   });
   const agreement::Progress now = agreement_.progress();
   // Pace judges nobody during the restart handshake, which the leader can prolong.
-  const bool judges = (!is_paced() || recovery_.is_unsure()) && !catch_up_.lags();
-  if (!monitor_.on_timer(now, sender_.extra_delay(), judges)) return;
-  if (!is_paced()) return executor_.step(agreement::SuspectLeader{now.view});
-  starved_in_ = now.view;
+  const bool judges = recovery_.is_unsure() && !catch_up_.lags();
+  if (monitor_.on_timer(now, sender_.extra_delay(), judges)) starved_in_ = now.view;
 }
 
 void ComposedOrdering::on_signing_result(const site::SigningResult& result) {
   shared_.beats.on_signing_result(result);
   const auto* share = std::get_if<site::ShareMade>(&result);
-  if (share != nullptr && is_paced()) leader_pace_.on_share_made(share->id.number);
+  if (share != nullptr) leader_pace_.on_share_made(share->id.number);
   if (!signer_.on_result(result).empty()) sender_.flush_all();
   renewal_.on_result(result);
 }
@@ -337,8 +334,7 @@ void ComposedOrdering::follow_gate(const VotingGate::Actions& actions) {
 
 void ComposedOrdering::finish_step() {
   evidence_.show_stored();  // only in the first step
-  shared_.convicts.follow(state_.order.rules());
-  agreement_.set_rules(state_.order.rules());
+  shared_.convicts.follow();
 
   // 1. Everything below depends on whether this server, and then its site, may vote.
   follow_gate(gate_.observe(standing_of(agreement_.progress())));
@@ -347,14 +343,12 @@ void ComposedOrdering::finish_step() {
   }
   recovery_.follow_other_sites();
 
-  // 2. A slow leader or the end of a term can change the view. Waiting updates then move to their
-  // new leaders.
+  // 2. A slow leader can change the view. Waiting updates then move to their new leaders.
   follow_last_leaders();
   follow_lead();
   const std::vector<site::LmOutputs> ordered = executor_.take_outputs();
   judge_speed(ordered);
   skip_convicted_leader();
-  follow_term();
   follow_view();
   router_.follow_leader_site(agreement_.progress().leader);
 
@@ -408,8 +402,8 @@ void ComposedOrdering::follow_last_leaders() {
 // LeaderPace, LinkPace and LeaderSitePace complain of the holders that are not wanted.
 void ComposedOrdering::follow_lead() {
   const bool keeps_up = is_current() && !machine_.wide_agreement().is_held();
-  shared_.lead.follow({state_.order.rules(), agreement_.progress().installed,
-                       machine_.wide().installed, machine_.wide().committed, voting(), keeps_up,
+  shared_.lead.follow({agreement_.progress().installed, machine_.wide().installed,
+                       machine_.wide().committed, voting(), keeps_up,
                        !machine_.pending_updates().empty()});
   for (const SiteId site : shared_.detours.take_opened()) {
     transit_.forget_messages_to(site);
@@ -427,7 +421,7 @@ void ComposedOrdering::skip_convicted_leader() {
 
 // The link to a site that fetches the state has to carry the order as well.
 bool ComposedOrdering::is_needed_to_brake() const {
-  return is_paced() && machine_.leader_site() == epoch_.self.site &&
+  return machine_.leader_site() == epoch_.self.site &&
          std::ranges::any_of(machine_.links(), [this](const auto& entry) {
            const auto& [site, link] = entry;
            return link.queued_bytes() > window_.most_shared_bytes() &&
@@ -436,8 +430,6 @@ bool ComposedOrdering::is_needed_to_brake() const {
 }
 
 void ComposedOrdering::judge_speed(const std::vector<site::LmOutputs>& ordered) {
-  if (!is_paced()) return;
-  if (!std::exchange(core_is_paced_, true)) executor_.step(agreement::HostJudgesSpeed{});
   if (box_.now() == Duration(0)) return;  // The first step has no time.
   const LeaderPace::Position now{agreement_.progress(), voting(), is_current(),
                                  machine_.leader_site() == epoch_.self.site,
@@ -455,22 +447,6 @@ void ComposedOrdering::judge_speed(const std::vector<site::LmOutputs>& ordered) 
   if (std::exchange(executed_, executed) < executed) arrivals_.on_executed();
   link_pace_.finish_step(is_current() && voting());
   leader_site_pace_.finish_step();
-}
-
-// A server cannot return to a view that it has left, so all have to agree on what is progress.
-void ComposedOrdering::follow_term() {
-  if (!term_.is_enabled()) return;
-  const agreement::Progress now = agreement_.progress();
-  if (now.changing) return;
-  // The term in which pace began still ends, because a peer may already have left that view.
-  if (is_paced()) {
-    if (term_.has_expired_in(now.view)) shared_.impatience.complain();
-    return;
-  }
-  term_.follow(now.view, now.committed);
-  if (term_.has_expired() && now.committed > now.bound) {
-    executor_.step(agreement::SuspectLeader{now.view});
-  }
 }
 
 void ComposedOrdering::follow_view() {
@@ -508,7 +484,7 @@ void ComposedOrdering::ask_for_checkpoints() {
 
 void ComposedOrdering::propose() {
   const agreement::Progress wide = machine_.wide();
-  shared_.spacing.follow({state_.order.rules(), wide.leader == epoch_.self.site && !wide.changing,
+  shared_.spacing.follow({wide.leader == epoch_.self.site && !wide.changing,
                           machine_.wide_agreement().core().highest_proposed(), wide.committed});
   while (agreement_.can_propose()) {
     const wire::BatchPtr batch = proposer_.next_batch(
@@ -532,7 +508,7 @@ void ComposedOrdering::expect_work() {
   follow_view();
 }
 
-void ComposedOrdering::seal_output() { shared_.seal_output(voting(), is_paced(), box_.output()); }
+void ComposedOrdering::seal_output() { shared_.seal_output(voting(), box_.output()); }
 
 // --- questions
 
@@ -566,7 +542,6 @@ void ComposedOrdering::add_status(wire::StatusReply& reply) const {
   recovery_.add_status(reply);
   catch_up_.add_status(reply);
   router_.add_status(reply);
-  if (!is_paced()) return;
   wire::PaceStatus& pace = *reply.mutable_pace();
   shared_.add_status(pace);
   leader_pace_.add_status(pace);

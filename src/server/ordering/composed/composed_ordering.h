@@ -48,7 +48,6 @@ class ComposedOrdering final : public Ordering {
   void throttle(std::set<Bytes> clients, std::set<Bytes> liable) override {
     window_.rest(std::move(clients), std::move(liable));
   }
-  void expect_rules(Rules rules) override { recovery_.expect_rules(rules); }
   bool hand_over() override { return shared_.lead.hand_over(); }
   void move_lead(const wire::LeadRequest& request) override { shared_.lead.on_request(request); }
   void finish_step() override;
@@ -86,14 +85,12 @@ class ComposedOrdering final : public Ordering {
   void follow_last_leaders();
   void follow_lead();
   void skip_convicted_leader();
-  void follow_term();
   void follow_view();
   void ask_for_checkpoints();
   void propose();
   void expect_work();
   void judge_speed(const std::vector<site::LmOutputs>& ordered);
   bool is_needed_to_brake() const;
-  bool is_paced() const { return state_.order.rules().has(Feature::kPace); }
   bool is_current() const { return !catch_up_.lags() && !recovery_.is_unsure(); }
 
   const EpochConfig& epoch_;
@@ -111,7 +108,6 @@ class ComposedOrdering final : public Ordering {
   site::UpdateWindow& window_ = shared_.window;
   FlowControl& flow_ = shared_.flow;
   EmptyBatches& empty_batches_ = shared_.empty_batches;
-  LeaderTerm& term_ = shared_.term;
   LastLeaders& last_leaders_ = shared_.last_leaders;
 
   // The site as one machine.
@@ -148,7 +144,6 @@ class ComposedOrdering final : public Ordering {
   std::optional<View> starved_in_;
   bool work_expected_ = false;  // as the core was last told
   Sequence executed_ = 0;       // The service had come so far in the last step.
-  bool core_is_paced_ = false;  // The core was told that this server judges the leader's speed.
 };
 
 }  // namespace steward::ordering

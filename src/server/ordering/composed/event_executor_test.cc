@@ -15,7 +15,7 @@ class EventExecutorTest : public ComposedPartTest {
   }
 
   EventExecutorTest() : ComposedPartTest({0, 1}, with_short_interval()) {
-    EXPECT_TRUE(agreement_.open({}, gate_, false).ok());
+    EXPECT_TRUE(agreement_.open({}, gate_).ok());
     executor_.replay();
     executor_.resume();
     executor_.step(agreement::StartVoting{});

@@ -60,7 +60,6 @@ bool LeaderMonitor::on_timer(const agreement::Progress& now, Duration extra_dela
   watched_ = std::move(watched);
   share_with_site(to_share);
   if (!is_starved || now.changing || now.leader == epoch_.self.server || !judges) return false;
-  probe<"local leader suspected of censoring">();
   box_.count(counters::kLeaderCensors);
   watched_.clear();
   return true;

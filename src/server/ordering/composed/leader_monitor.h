@@ -1,6 +1,6 @@
 // Times each queue of events that waits to be ordered, and tells the whole site of those that wait
-// long (docs/protocols/agreement.md#view-changes). In cluster versions without LeaderPace, it also
-// notices a leader that passes over a client or a link. Not thread-safe.
+// long (docs/protocols/agreement.md#view-changes). During the site restart handshake, in which
+// LeaderPace judges nobody, it also notices a leader that passes over a queue. Not thread-safe.
 #pragma once
 
 #include <map>

@@ -11,7 +11,7 @@ class ProposerTest : public PacePartTest {
 
   void begin_pause() {
     time_proposals(240ms);
-    shared_.spacing.follow({Rules::newest(), true, 10, 2});
+    shared_.spacing.follow({true, 10, 2});
   }
 
   SpareEvents spare_{epoch_.cluster, machine_, queue_, box_};

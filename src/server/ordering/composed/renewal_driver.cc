@@ -10,7 +10,6 @@ RenewalDriver::RenewalDriver(crypto::SiteKeySharePtr share, const site::LogicalM
                              const step::OrderState& order, site::EventQueue& queue,
                              SiteSigner& signer, EvidenceKeeper& evidence, step::Outbox& box)
     : machine_(machine),
-      order_(order),
       queue_(queue),
       signer_(signer),
       box_(box),
@@ -47,7 +46,7 @@ bool RenewalDriver::enqueue(const Bytes& event) {
     box_.count(counters::kUselessRenewal);
     return false;
   }
-  queue_.add_renewal(*slot, event, order_.rules().has(Feature::kWatchedRenewals));
+  queue_.add_renewal(*slot, event);
   return true;
 }
 

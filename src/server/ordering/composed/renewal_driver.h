@@ -35,7 +35,6 @@ class RenewalDriver {
   bool enqueue(const Bytes& event);  // false if it is of no use now
 
   const site::LogicalMachine& machine_;
-  const step::OrderState& order_;
   site::EventQueue& queue_;
   SiteSigner& signer_;
   step::Outbox& box_;

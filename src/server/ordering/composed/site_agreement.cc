@@ -23,8 +23,7 @@ wire::Kind kind_of(const wire::AgreementMessage& body) {
 
 }  // namespace
 
-Status SiteAgreement::open(const std::vector<agreement::Record>& log, const VotingGate& gate,
-                           bool has_terms) {
+Status SiteAgreement::open(const std::vector<agreement::Record>& log, const VotingGate& gate) {
   const ClusterConfig& config = epoch_.cluster;
   agreement::Options options;
   options.self = epoch_.self.server;
@@ -35,8 +34,7 @@ Status SiteAgreement::open(const std::vector<agreement::Record>& log, const Voti
   options.idle_status_interval = config.timeouts.idle_status_interval;
   options.view_change_timeout = config.timeouts.view_change;
   options.view_change_cap = config.timeouts.view_change_cap;
-  options.adapts_lateness = true;
-  options.has_terms = has_terms;
+  options.host_judges_speed = true;
   if (!epoch_.domain.epoch_id.empty()) options.skips_leaders_until = LastLeaders::kMostBatches;
   options.voting = gate.voting();
   options.since = gate.memory_since();
@@ -46,6 +44,8 @@ Status SiteAgreement::open(const std::vector<agreement::Record>& log, const Voti
       is_pbft ? agreement::Protocol::kPbft : agreement::Protocol::kPaxos, options, log);
   if (!core) return core.error();
   core_ = std::move(*core);
+  // Only a logical machine's core is replicated state, which has to follow older versions.
+  core_->set_rules(Rules::newest());
   return {};
 }
 

@@ -27,8 +27,7 @@ class SiteAgreement {
       : epoch_(epoch), transit_(transit), box_(box), checkpoint_votes_(epoch.site().quorums()) {}
 
   // Precedes all other calls.
-  Status open(const std::vector<agreement::Record>& log, const VotingGate& gate, bool has_terms);
-  void set_rules(Rules rules) { core_->set_rules(rules); }
+  Status open(const std::vector<agreement::Record>& log, const VotingGate& gate);
   [[nodiscard]] Decisions replay();
   [[nodiscard]] Decisions step(agreement::Event event);
   // Makes the peers answer with their stable checkpoint, if that is above `stored`.

@@ -8,7 +8,7 @@ namespace {
 class SiteAgreementTest : public ComposedPartTest {
  protected:
   SiteAgreementTest() : ComposedPartTest({0, 0}) {
-    EXPECT_TRUE(agreement_.open({}, gate_, false).ok());
+    EXPECT_TRUE(agreement_.open({}, gate_).ok());
     EXPECT_TRUE(agreement_.replay().commits.empty());
   }
 

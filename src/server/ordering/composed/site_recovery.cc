@@ -39,9 +39,9 @@ SiteRecovery::SiteRecovery(const EpochConfig& epoch, const site::LogicalMachine&
       handshake_timer_(step::TimerClass::kDoubt, box),
       question_timer_(step::TimerClass::kGreeting, box) {}
 
-bool SiteRecovery::on_message(ServerId from, const wire::Introduction& in, bool voting) {
+bool SiteRecovery::on_message(ServerId from, const wire::Introduction& in) {
   if (in.has_start_question()) {
-    start_wait_.on_question(from, in.start_question(), here(), {}, voting);
+    start_wait_.on_question(from, in.start_question(), here(), {});
   } else if (in.has_start_answer()) {
     start_wait_.on_answer(from, in.start_answer());
   } else if (in.has_doubt()) {
@@ -65,14 +65,12 @@ void SiteRecovery::on_timer(step::TimerClass timer_class) {
 // --- within the site
 
 // An empty site has the version with which its cluster began, and hears of a newer one from others.
+// One site is enough, because it may be alone in having executed the raise, and cannot show that
+// before it is answered.
 bool SiteRecovery::is_in_handshake() const {
   if (is_handshake_complete_ || epoch_.cluster.sites.size() == 1) return false;
-  // One site alone may have executed the command to raise the version, and cannot show that before
-  // it is answered.
-  const std::uint32_t enough =
-      expected_rules_.has(Feature::kRestartHandshake) ? 1 : epoch_.cluster.quorums().one_correct();
   return order_.rules().has(Feature::kRestartHandshake) || machine_.memory().starts() > 0 ||
-         sites_with_handshake_.size() >= enough;
+         has_seen_handshake_;
 }
 
 // A peer that claims too many start events counts as a silent one.
@@ -133,7 +131,7 @@ void SiteRecovery::assure(ServerIndex server, std::uint64_t nonce) {
   }
   wire::Introduction answer;
   answer.mutable_sure()->set_nonce(nonce);
-  if (order_.rules().has(Feature::kCountedStarts)) answer.mutable_sure()->set_starts(starts);
+  answer.mutable_sure()->set_starts(starts);
   box_.send({box_.in_site(server)}, wire::KIND_INTRODUCTION, answer);
 }
 
@@ -180,7 +178,7 @@ void SiteRecovery::follow_other_sites() {
   }
   start_wait_.follow(here());
   if (!start_wait_.waits() || machine_.memory().asks() || is_unsure()) return;
-  start_wait_.on_site_sure(order_.executed() > 0);
+  start_wait_.on_site_sure();
 }
 
 // Each server asks one peer there, and changes it often, because the wait for a silent site ends
@@ -202,7 +200,7 @@ void SiteRecovery::ask_other_sites() {
 bool SiteRecovery::on_site_data(ServerId from, const wire::SiteData& data) {
   const auto [number, ack] = site::blink::acknowledgement_for(epoch_.self.site, data);
   if (!ack.has_memory()) return true;
-  sites_with_handshake_.insert(data.site());
+  has_seen_handshake_ = true;
   const bool is_repeat = number <= machine_.links().at(data.site()).last_ack_number();
   if (is_repeat && ack.memory().asks() != 0 && from.site == data.site()) sender_.repeat_ack(from);
   return machine_.memory().starts() > 0;
@@ -212,11 +210,7 @@ bool SiteRecovery::is_silent(SiteId site) const {
   return machine_.memory().asks() && machine_.memory().closed(site);
 }
 
-StartWait::Here SiteRecovery::here() const {
-  const bool raised =
-      order_.rules().has(Feature::kUntimedStart) || expected_rules_.has(Feature::kUntimedStart);
-  return {raised, 0, machine_.memory().starts()};
-}
+StartWait::Here SiteRecovery::here() const { return {0, machine_.memory().starts()}; }
 
 bool SiteRecovery::answer_waits() const {
   return std::ranges::any_of(machine_.links(), [this](const auto& link) {

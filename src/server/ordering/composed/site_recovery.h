@@ -7,7 +7,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 
 #include "protocol/site/event_queue.h"
 #include "server/ordering/composed/site_sender.h"
@@ -26,7 +25,6 @@ class SiteRecovery {
                SiteSender& sender, step::Outbox& box);
 
   void start() { was_unsure_at_start_ = is_unsure(); }
-  void expect_rules(Rules rules) { expected_rules_ = rules; }
 
   // While it is, the site may order nothing but a start event.
   bool is_unsure() const { return !is_sure_ && is_in_handshake(); }
@@ -37,7 +35,7 @@ class SiteRecovery {
   bool may_give_up_on_sites() const;
 
   // Returns false if the message is none of this protocol.
-  bool on_message(ServerId from, const wire::Introduction& in, bool voting);
+  bool on_message(ServerId from, const wire::Introduction& in);
   // Returns true if it keeps this proposal until this server is sure.
   bool delays(ServerId from, const verify::LocalAgreement& in, const agreement::Progress& now);
   // Returns false if the site has to start before it can use this.
@@ -72,7 +70,6 @@ class SiteRecovery {
   StartWait& start_wait_;
   SiteSender& sender_;
   step::Outbox& box_;
-  Rules expected_rules_ = Rules::oldest();
 
   // Within the site:
   bool is_sure_ = false;
@@ -86,7 +83,7 @@ class SiteRecovery {
   bool has_voted_ = false;    // for a start event, in this round
 
   // Between sites:
-  std::set<SiteId> sites_with_handshake_;
+  bool has_seen_handshake_ = false;  // Another site has shown that it has executed a start event.
   step::Timer question_timer_;
   std::uint32_t questions_ = 0;
 };

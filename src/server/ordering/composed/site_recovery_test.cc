@@ -12,7 +12,7 @@ class SiteRecoveryTest : public ComposedPartTest {
     wire::Introduction in;
     in.mutable_sure()->set_nonce(nonce);
     in.mutable_sure()->set_starts(starts);
-    EXPECT_TRUE(recovery_.on_message({0, from}, in, true));
+    EXPECT_TRUE(recovery_.on_message({0, from}, in));
   }
   void finish_step(bool voting) {
     EXPECT_TRUE(recovery_.follow_handshake(voting).empty());
@@ -63,7 +63,7 @@ TEST_F(SiteRecoveryTest, PassesOnTheHighestNumberOfStartsUntilItHasReachedItsPee
   const auto answer_to_doubt = [this] {
     wire::Introduction question;
     question.mutable_doubt()->set_nonce(5);
-    recovery_.on_message({0, 0}, question, true);
+    recovery_.on_message({0, 0}, question);
     finish_step(true);
     return body_of<wire::Introduction>(take_sent(wire::KIND_INTRODUCTION).back());
   };
@@ -79,7 +79,7 @@ TEST_F(SiteRecoveryTest, PassesOnTheHighestNumberOfStartsUntilItHasReachedItsPee
 TEST_F(SiteRecoveryTest, AnswersAPeerOnlyWhenItIsSureItself) {
   wire::Introduction question;
   question.mutable_doubt()->set_nonce(5);
-  recovery_.on_message({0, 2}, question, true);
+  recovery_.on_message({0, 2}, question);
   finish_step(true);
   EXPECT_TRUE(body_of<wire::Introduction>(take_sent(wire::KIND_INTRODUCTION).at(0)).has_doubt());
   recovery_.on_own_start_executed();

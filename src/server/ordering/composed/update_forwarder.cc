@@ -257,8 +257,7 @@ void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
   for (Bytes& update : handed_over) gathered_.push_back(std::move(update));
   for (auto& [key, one] : kept_) {
     // A lead that is moved can change before the client has asked a second server.
-    const bool may_be_only_here = order_.rules().has(Feature::kMovableLead) &&
-                                  one.age < epoch_.cluster.timeouts.client_retry &&
+    const bool may_be_only_here = one.age < epoch_.cluster.timeouts.client_retry &&
                                   one.update.encoded.size() < wire::kBulkBytes;
     one.age = one.sent = Duration(0);
     one.rerouted = false;

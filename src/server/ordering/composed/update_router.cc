@@ -108,10 +108,7 @@ void UpdateRouter::declare_newest_late(ServerIndex leader,
   if (const auto update = forwarder_.mark_newest_late(is_timed)) declare_late(*update, leader);
 }
 
-// In earlier cluster versions, older programs may still run. A faulty leader's batch may hold a
-// clock report, and they would refuse every later batch that repeated it.
 void UpdateRouter::take_back(const agreement::Released& batches) {
-  if (!order_.rules().has(Feature::kPace)) return;
   for (const wire::BatchPtr& batch : batches) {
     for (const Bytes& item : batch->items) {
       wire::LmEvent event;

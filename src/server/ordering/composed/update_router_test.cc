@@ -67,11 +67,5 @@ TEST_F(UpdateRouterTest, TakesBackTheUpdatesOfADroppedProposalThatAreStillNeeded
   EXPECT_EQ(queue_.size(), 1U);
 }
 
-TEST_F(UpdateRouterTest, TakesNothingBackWhileOlderProgramsMayRun) {
-  state_.application.set_rules(7);
-  router_.take_back({wire::make_batch({site::testing::event_of_update(update(1).encoded)})});
-  EXPECT_EQ(place_of(1), Place::kNowhere);
-}
-
 }  // namespace
 }  // namespace steward::ordering

@@ -43,7 +43,6 @@ class ExecutorOrdering final : public ordering::Ordering {
   std::uint64_t renew_keys(const Bytes& /*command*/) override { return 0; }
   void declare_gone(const wire::GoneRequest& /*statement*/) override {}
   void throttle(std::set<Bytes> /*clients*/, std::set<Bytes> /*liable*/) override {}
-  void expect_rules(Rules /*rules*/) override {}
   void seal_output() override {}
   bool is_spare(const wire::AgreementMessage& /*vote*/) const override { return false; }
   void add_core_counters(wire::StatusReply& /*reply*/) const override {}

@@ -45,7 +45,6 @@ SiteId Lead::leader_site() const {
 // --- inputs
 
 void Lead::on_message(ServerId from, const verify::Inbound& message) {
-  if (!is_enabled()) return;
   if (const auto* pace = std::get_if<wire::PaceMessage>(&message)) {
     if (const wire::Condition* said = condition_in(*pace)) conditions_.on_condition(from, *said);
   }
@@ -60,7 +59,6 @@ void Lead::on_message(ServerId from, const verify::Inbound& message) {
 }
 
 void Lead::on_request(const wire::LeadRequest& request) {
-  if (!is_enabled()) return;
   const Duration until = box_.now() + kWishLasts;
   if (!request.has_server()) {
     wide_wish_ = {request.site(), until};
@@ -83,7 +81,6 @@ void Lead::on_round() {
 // --- leaving
 
 bool Lead::hand_over() {
-  if (!is_enabled()) return false;
   own_.set_is_leaving(true);
   had_role_at_ = box_.now();
   tell(true);
@@ -124,7 +121,7 @@ bool Lead::can_others_replace_site() const {
 void Lead::follow(const Position& now) {
   const Position before = std::exchange(now_, now);
   if (!before.waits) progressed_in_ = now.wide_view;
-  if (!is_enabled() || box_.now() == Duration(0)) return;  // The first step has no time.
+  if (box_.now() == Duration(0)) return;  // The first step has no time.
   const bool has_progressed = now.executed > before.executed;
   if (has_progressed) {
     if (now.votes) ordering_until_ = box_.now() + kWatchAfterBatch;

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <optional>
 
-#include "common/features.h"
 #include "server/ordering/lead/conditions.h"
 #include "server/ordering/lead/fitness.h"
 #include "server/step/timer.h"
@@ -17,7 +16,6 @@ namespace steward::ordering {
 class Lead {
  public:
   struct Position {
-    Rules rules = Rules::oldest();
     View local_view = 0;  // Both views are the last ones that were installed.
     View wide_view = 0;
     Sequence executed = 0;
@@ -65,7 +63,6 @@ class Lead {
     bool opposes(std::uint32_t leader, Duration now);
   };
 
-  bool is_enabled() const { return now_.rules.has(Feature::kMovableLead); }
   ServerId local_leader() const;
   SiteId leader_site() const;
   bool is_ordering() const { return box_.now() < ordering_until_; }

@@ -23,7 +23,7 @@ class LeadTest : public PacePartTest {
   }
 
   Lead& lead_ = shared_.lead;
-  Lead::Position position_{.rules = Rules::newest(), .votes = true, .is_current = true};
+  Lead::Position position_{.votes = true, .is_current = true};
 };
 
 TEST_F(LeadTest, AServerGivesUpOnlyItsOwnRole) {
@@ -76,14 +76,6 @@ TEST_F(LeadTest, AWishLapses) {
   pass(5s);
   lead_.follow(position_);
   EXPECT_FALSE(lead_.wants_other_site());
-}
-
-TEST_F(LeadTest, AnOlderClusterVersionHasNoHandover) {
-  position_.rules = Rules::first_with(Feature::kPace);
-  (void)take_pace();
-  lead_.follow(position_);
-  EXPECT_FALSE(lead_.hand_over());
-  EXPECT_TRUE(take_pace().empty());
 }
 
 TEST_F(LeadTest, ARelayGivesEachOriginAShareOfItsLink) {

@@ -68,14 +68,9 @@ void StartWait::adopt_start() {
   if (reached >= config_.sites[own].quorums().one_correct()) note_own_start(here_.executed);
 }
 
-void StartWait::on_site_sure(bool has_executed_updates) {
-  const std::uint64_t starts = here_.executed;
+void StartWait::on_site_sure() {
   // A server that lags passes through the ends of earlier rounds of asking, which mean nothing now.
-  if (record_.sequence() > 0 && starts >= record_.sequence()) waits_ = false;
-  if (starts > 0 || raised_) return;
-  // Below cluster version 2 a site does not ask at all, but a backup may be older than its cluster.
-  const auto never_asked = [](const auto& one) { return !one.raised() && one.executed() == 0; };
-  if (is_declared() ? other_sites_report(never_asked) : has_executed_updates) waits_ = false;
+  if (record_.sequence() > 0 && here_.executed >= record_.sequence()) waits_ = false;
 }
 
 void StartWait::erase_record_if_ended() {
@@ -100,10 +95,9 @@ void StartWait::ask() {
   const ServerId self = box_.self();
   const bool recovering =
       here_.leads && !has_voting_site() && awaited().value_or(0) > here_.executed;
-  const bool needs_version = !raised_ && (!is_declared() || here_.executed == 0);
   std::vector<ServerId> to;
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
-    const bool is_needed = integrated_ ? recovering || !has_cleared(site) : needs_version;
+    const bool is_needed = integrated_ && (recovering || !has_cleared(site));
     if (site != self.site && !is_needed) continue;
     for (ServerIndex server = 0; server < config_.sites[site].servers.size(); ++server) {
       if (ServerId{site, server} != self) to.push_back({site, server});
@@ -116,15 +110,13 @@ void StartWait::ask() {
 }
 
 void StartWait::on_question(ServerId from, const wire::StartQuestion& question, const Here& here,
-                            Position last_vote, bool votes) {
+                            Position last_vote) {
   const bool is_near = from.site == box_.self().site;
   if (question.recovering()) recovering_.insert(from);
   wire::Introduction out;
   wire::StartAnswer& answer = *out.mutable_start_answer();
   answer.set_nonce(question.nonce());
-  // A server that its site has not readmitted may have forgotten a raise.
-  answer.set_waits(waits_ || (!is_near && !votes));
-  answer.set_raised(here.raised || raised_);
+  answer.set_waits(waits_);
   answer.set_view(here.view);
   answer.set_executed(!integrated_ && is_near && waits_ ? record_.sequence() : here.executed);
   answer.set_vote_view(last_vote.view);
@@ -144,8 +136,6 @@ void StartWait::on_answer(ServerId from, const wire::StartAnswer& answer) {
     kept.clear_vote_view();
     kept.clear_vote_sequence();
   }
-  const std::uint32_t raised = count(from.site, [](const auto& one) { return one.raised(); });
-  raised_ = raised_ || raised >= config_.sites[from.site].quorums().one_correct();
 }
 
 template <class Predicate>
@@ -195,31 +185,12 @@ bool StartWait::has_cleared(SiteId site) const {
 
 bool StartWait::follow(const Here& here) {
   here_ = here;
-  raised_ = raised_ || here.raised;
   if (!waits_) return false;
   const bool is_cleared = integrated_ && is_cleared_by_other_sites();
   if (is_cleared && awaited()) probe<"site of Steward recovers from the loss of its state">();
-  waits_ = !is_cleared && !is_cleared_by_own_site() && !is_of_older_cluster();
+  waits_ = !is_cleared && !is_cleared_by_own_site();
   adopt_start();
   return !waits_;
-}
-
-// A server that waits itself may have forgotten a raise. A quorum of sites cannot have.
-template <class Predicate>
-bool StartWait::other_sites_report(const Predicate& is_old) const {
-  std::uint32_t sites = 1;
-  for (SiteId site = 0; site < config_.sites.size(); ++site) {
-    if (site == box_.self().site) continue;
-    const Quorums quorums = config_.sites[site].quorums();
-    const auto knows = [&](const auto& one) { return is_old(one) && !one.waits(); };
-    if (count(site, knows) >= quorums.one_correct()) return true;
-    if (count(site, is_old) >= quorums.quorum()) ++sites;
-  }
-  return sites >= config_.quorums().quorum();
-}
-
-bool StartWait::is_of_older_cluster() const {
-  return !is_binding() && other_sites_report([](const auto& one) { return !one.raised(); });
 }
 
 bool StartWait::is_cleared_by_own_site() const {

@@ -26,7 +26,6 @@ class StartWait {
 
   // Where this server stands now. The composable architecture leaves `view` and `leads` empty.
   struct Here {
-    bool raised = false;  // its state or its store has Feature::kUntimedStart
     View view = 0;
     Sequence executed = 0;  // in the composable architecture, the number of start events
     bool leads = false;     // its site does
@@ -39,9 +38,8 @@ class StartWait {
   // `remembered` is what the disk holds. It is stored, because the server learns while it waits.
   void start(Position remembered);
   void on_timer();
-  // `votes`: its own site has readmitted this server.
   void on_question(ServerId from, const wire::StartQuestion& question, const Here& here,
-                   Position last_vote, bool votes);
+                   Position last_vote);
   void on_answer(ServerId from, const wire::StartAnswer& answer);
   void declare_gone(SiteId site) { gone_.insert(site); }
 
@@ -51,9 +49,7 @@ class StartWait {
   // began.
   void note_own_start(std::uint64_t start);
   // After `follow`, if the logical machine does not ask and no start event is due.
-  void on_site_sure(bool has_executed_updates);
-  // The server takes part as it would in a cluster of an older version, unless it knows better.
-  void end_unless_binding() { waits_ = waits_ && is_binding(); }
+  void on_site_sure();
   // The record stays until the server's own site has recognised it or found that it has lost state.
   void erase_record_if_ended();
 
@@ -76,7 +72,6 @@ class StartWait {
   void forget_recovering_but(SiteId site);
 
  private:
-  bool is_binding() const { return is_declared() || raised_; }
   bool contradicts(const wire::StartAnswer& answer) const;
   Sequence needed_for(const wire::StartAnswer& answer) const;
   template <class Predicate>
@@ -85,9 +80,6 @@ class StartWait {
   bool has_cleared(SiteId site) const;
   bool is_cleared_by_own_site() const;
   bool is_cleared_by_other_sites() const;
-  template <class Predicate>
-  bool other_sites_report(const Predicate& is_old) const;
-  bool is_of_older_cluster() const;
   void adopt_start();
   void ask();
   void store();
@@ -99,7 +91,6 @@ class StartWait {
   wire::StartRecord record_;
   bool is_stored_ = false;
   bool waits_ = false;
-  bool raised_ = false;
   Here here_;
   std::uint32_t rounds_ = 0;
   std::map<ServerId, wire::StartAnswer> answers_;

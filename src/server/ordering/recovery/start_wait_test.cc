@@ -39,7 +39,7 @@ class StartWaitTest : public ::testing::Test {
   void quorum_answers(SiteId site, const wire::StartAnswer& said) {
     for (ServerIndex server = 1; server < 4; ++server) wait_.on_answer({site, server}, said);
   }
-  bool ends_at(Sequence executed, View view = 0) { return wait_.follow({true, view, executed}); }
+  bool ends_at(Sequence executed, View view = 0) { return wait_.follow({view, executed}); }
 
   const ClusterConfig config_ = steward_config();
   step::Outbox box_{{0, 0}, 4};
@@ -105,38 +105,14 @@ TEST_F(StartWaitTest, AComposedServerLearnsItsStartOnlyFromEnoughPeersThatKnowTh
     wire::StartAnswer waiting = answer(its_start, 0);
     waiting.set_waits(true);
     wait.on_answer({0, peer}, waiting);
-    wait.follow({true, 0, starts});
-    wait.on_site_sure(true);
+    wait.follow({0, starts});
+    wait.on_site_sure();
     return wait.waits();
   };
   EXPECT_TRUE(waits_after(1, 1, 1)) << "one peer may lie";
   EXPECT_TRUE(waits_after(2, 0, 1)) << "this peer does not know its start";
   EXPECT_TRUE(waits_after(2, 2, 1)) << "the server lags";
   EXPECT_FALSE(waits_after(2, 2, 2));
-}
-
-TEST_F(StartWaitTest, ADeclaredWaitOnADiskBelowVersion2EndsOnlyIfAnotherSiteHasNeverAsked) {
-  ClusterConfig config = steward_config();
-  config.wide = WideProtocol::kPaxos;
-  for (const std::uint64_t their_starts : {0U, 1U}) {
-    StartWait wait(config, kWaitNonce, box_);
-    wait.open(std::nullopt, false, true);
-    for (const ServerIndex server : {0U, 1U}) wait.on_answer({1, server}, answer(their_starts, 0));
-    wait.follow({});
-    wait.on_site_sure(true);
-    EXPECT_EQ(wait.waits(), their_starts > 0);
-  }
-}
-
-TEST_F(StartWaitTest, AServerThatIsNotReadmittedTellsOtherSitesThatItWaits) {
-  StartWait plain(config_, kWaitNonce, box_);
-  plain.open(std::nullopt, false, false);
-  for (const bool votes : {false, true}) {
-    plain.on_question({1, 0}, {}, {}, {}, votes);
-    wire::Introduction said;
-    ASSERT_TRUE(said.ParseFromString(box_.output().sends.back().body));
-    EXPECT_EQ(said.start_answer().waits(), !votes);
-  }
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ hierarchy::SiteWordPtr checkpoint_in(const wire::StableCheckpoint& certificate) 
 }
 
 hierarchy::Progressed progress_of_order(const step::OrderState& order, bool served) {
-  return {order.updates(), served, order.rules().has(Feature::kHearingChecks)};
+  return {order.updates(), served};
 }
 
 }  // namespace
@@ -49,16 +49,12 @@ Status BatchExecutor::open(const std::vector<agreement::Record>& log) {
   options.is_on_its_way = [&transit = parts_.transit](const wire::Batch& batch, SiteId to) {
     return transit.is_on_its_way(batch, to);
   };
-  options.aggregates = [this] { return aggregates(); };
+  options.aggregates = epoch_.cluster.ordering.optimised;
   options.opens_with_empty_batch = has_epoch_recovery(epoch_);
   auto core = hierarchy::open_core(options, log, state_.checkpoints.stored().sequence);
   if (!core) return core.error();
   core_ = std::move(*core);
   return {};
-}
-
-bool BatchExecutor::aggregates() const {
-  return epoch_.cluster.ordering.optimised && state_.order.rules().has(Feature::kAggregatedRounds);
 }
 
 void BatchExecutor::replay() {

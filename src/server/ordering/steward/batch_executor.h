@@ -56,8 +56,6 @@ class BatchExecutor {
   // Returns what has been executed since the last call, apart from replays.
   NewUpdates take_new_updates() { return std::exchange(new_updates_, {}); }
 
-  // May the leader site agree on several batches in one round?
-  bool aggregates() const;
   const hierarchy::Core& core() const { return *core_; }
   void check_invariants() const;
 

@@ -120,38 +120,6 @@ TEST_F(GlobalRenewalsTest, TheVerifierRefusesWhatNoCorrectServerSends) {
   }
 }
 
-// Programs of release 0.3 refuse such a PrePrepare, and the step would enter the client table.
-TEST_F(GlobalRenewalsTest, InVersion7NoServerVotesForAProposedStep) {
-  const crypto::Signer& representative = *keys_.servers.at({0, 0});
-  wire::SignedUpdate item;
-  item.set_update(update_of(0, 1, vote(0)).SerializeAsString());
-  item.set_signature(representative.sign(wire::client_statement(keys_.domain, item.update())));
-  const verify::Verifier verifier(epoch_.cluster, epoch_.keys, epoch_.self);
-  const auto votes_for = [&](const Bytes& proposed, Rules rules) {
-    state_.application.set_rules(rules.number());
-    const auto ordering = std::move(*Ordering::open(epoch_, {share_of(1)}, {}, state_.all(), box_));
-    ordering->replay();
-    ordering->start(std::nullopt);
-    step::Outgoing message;
-    message.sign = true;
-    message.kind = wire::KIND_HIERARCHY;
-    message.attachment = wire::make_batch({proposed});
-    wire::hierarchy::ServerMessage body;
-    body.mutable_pre_prepare()->set_sequence(1);
-    body.mutable_pre_prepare()->set_digest(message.attachment->digest.str());
-    message.body = body.SerializeAsString();
-    const Bytes frame = step::make_frame(message, keys_.domain, {0, 0}, representative);
-    verify::Work work;
-    box_.output() = {};
-    ordering->receive({0, 0}, *verifier.from_server({0, 0}, frame, work).value());
-    return !box_.output().write.empty();
-  };
-  const Rules older = Rules::first_with(Feature::kReconfiguration);
-  EXPECT_TRUE(votes_for(update(1).encoded, older));
-  EXPECT_FALSE(votes_for(item.SerializeAsString(), older));
-  EXPECT_TRUE(votes_for(item.SerializeAsString(), Rules::newest()));
-}
-
 // Server 1 runs a driver, and its peers are ShareKeepers whose messages are ordered at once.
 class GlobalRenewalDriverTest : public GlobalRenewalsTest {
  protected:

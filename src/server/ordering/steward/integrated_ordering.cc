@@ -12,7 +12,6 @@
 #include "server/step/timer_owners.h"
 #include "server/step/unusable_snapshot.h"
 #include "wire/limits.h"
-#include "wire/sessions.h"
 #include "wire/status_counters.h"
 
 namespace steward::ordering {
@@ -27,16 +26,6 @@ Sequence furthest_awaited(const ClusterConfig& config) {
 EmptyBatches::Options global_empty_batches(const ClusterConfig& config) {
   const Duration t1 = config.timeouts.view_change;
   return {{furthest_awaited(config), t1 / 4}, t1 / 8, t1, true};
-}
-
-bool proposes_renewal_step(const hierarchy::Message& message, const crypto::KeyDirectory& keys) {
-  const auto is_step = [&keys](const Bytes& item) {
-    const auto key = site::update_key(item);
-    return key && key->session == wire::kRenewalSession && !keys.is_client(key->client);
-  };
-  return std::ranges::any_of(message.round, [&is_step](const wire::BatchPtr& batch) {
-    return std::ranges::any_of(batch->items, is_step);
-  });
 }
 
 // Correct servers of this site have signed `certified`, so a server with another digest is wrong.
@@ -128,7 +117,7 @@ std::optional<wire::StableCheckpoint> IntegratedOrdering::certificate_in(
 
 bool IntegratedOrdering::submit(const verify::CheckedUpdate& update) {
   pool_.on_client_update(update, progress().leader);
-  if (is_paced()) pace_.on_client_update(update);
+  pace_.on_client_update(update);
   return pool_.knows(key_of(update));
 }
 
@@ -139,9 +128,7 @@ void IntegratedOrdering::on_message(ServerId from, const verify::Inbound& messag
       [&](const verify::SiteWordReceived& in) { on_site_message(from, in); },
       [&](const verify::Introduced& in) { on_introduction(from, in); },
       [&](const verify::ForwardedUpdates& in) { on_forwarded(from, in); },
-      [&](const wire::PaceMessage& in) {
-        if (is_paced()) pace_.on_message(from, in, progress());
-      },
+      [&](const wire::PaceMessage& in) { pace_.on_message(from, in, progress()); },
       [&](const verify::ShareReceived& in) {
         if (is_current(from, in.life)) signer_.on_share(from, in);
       },
@@ -158,16 +145,11 @@ void IntegratedOrdering::on_forwarded(ServerId from, const verify::ForwardedUpda
   waits_.forget_ordered_among(in);
   pool_.on_forwarded(from, in, now);
   const bool is_shown = in.overdue && from.site == epoch_.self.site && now.leader != epoch_.self;
-  if (is_shown && is_paced()) waits_.on_shown(from.server, in, now.leader);
+  if (is_shown) waits_.on_shown(from.server, in, now.leader);
 }
 
 void IntegratedOrdering::on_server_message(ServerId from, const verify::HierarchyMessage& in) {
   if (!is_current(from, in.life)) return;
-  // Older programs refuse a step. A server that has yet to execute the raise gets it again.
-  if (!state_.order.rules().has(Feature::kRenewalInGlobalOrder) &&
-      proposes_renewal_step(**in.message, *epoch_.keys)) {
-    return box_.count(counters::kNoRenewal);
-  }
   const wire::hierarchy::ServerMessage& body = (*in.message)->body;
   if (body.has_sign_together()) return messages_.on_named(from.server, body.sign_together());
   if (body.has_standing()) pace_.on_standing(from, body.standing().aru());
@@ -190,8 +172,7 @@ void IntegratedOrdering::on_site_message(ServerId from, const verify::SiteWordRe
   if (checkpoint > progress().aru && catch_up_.suffices()) return;
   catch_up_.on_site_message(from, *in.word);
   executor_.step(hierarchy::Heard{from, in.word});
-  // A site's view is proved only once, which may be before pace begins.
-  if (is_paced() || message.body.has_local_view_proof()) pace_.on_site_message(message, progress());
+  pace_.on_site_message(message, progress());
 }
 
 bool IntegratedOrdering::is_current(ServerId from, const std::optional<wire::Life>& life) {
@@ -284,7 +265,7 @@ void IntegratedOrdering::follow_gate(const VotingGate::Actions& actions) {
 
 void IntegratedOrdering::finish_step() {
   evidence_.show_stored();  // only in the first step
-  shared_.convicts.follow(state_.order.rules());
+  shared_.convicts.follow();
   catch_up_.finish_step();
 
   // 1. Everything below depends on whether this server, and then its site, may vote.
@@ -347,8 +328,8 @@ void IntegratedOrdering::follow_lead() {
   const hierarchy::Progress now = progress();
   const bool votes = guard_.promises(now) == Promises::kAllowed;
   Lead& lead = shared_.lead;
-  lead.follow({state_.order.rules(), now.view.local, now.view.global, now.aru, votes,
-               !catch_up_.is_active(), work_expected_});
+  lead.follow(
+      {now.view.local, now.view.global, now.aru, votes, !catch_up_.is_active(), work_expected_});
   const auto unwanted = lead.wants_other_site() ? std::optional(now.view.global) : std::nullopt;
   if (std::exchange(unwanted_view_, unwanted) != unwanted) {
     executor_.step(hierarchy::SiteTermOver{unwanted.has_value()});
@@ -372,18 +353,10 @@ RepresentativePace::Position IntegratedOrdering::pace_position() const {
   return {now, guard_.promises(now) == Promises::kAllowed, catch_up_.is_served_during_fetch()};
 }
 
-bool IntegratedOrdering::has_term_expired() {
-  if (!term_.is_enabled()) return false;
-  const hierarchy::Progress now = progress();
-  term_.follow(now.view.local, now.aru);
-  return term_.has_expired() && term_.is_busy();
-}
-
-// Under pace, a term has no fixed length, and ends when the site finds its representative slow.
+// A term has no fixed length, and ends when the site finds its representative slow.
 void IntegratedOrdering::follow_term() {
-  const BatchExecutor::NewUpdates executed = executor_.take_new_updates();
-  if (is_paced()) pace_.on_executed(executed);
-  const bool is_over = is_paced() ? pace_.finish_step(pace_position()) : has_term_expired();
+  pace_.on_executed(executor_.take_new_updates());
+  const bool is_over = pace_.finish_step(pace_position());
   if (is_over != std::exchange(is_term_over_, is_over)) {
     executor_.step(hierarchy::TermOver{is_over});
   }
@@ -415,8 +388,8 @@ void IntegratedOrdering::propose() {
       probe<"leader site opens an epoch with an empty batch">();
       return executor_.step(hierarchy::Propose{{wire::make_batch({})}});
     }
-    const bool is_half_full =
-        executor_.aggregates() ? pool_.fills_half_a_round(room) : pool_.fills_half_a_batch();
+    const bool is_half_full = epoch_.cluster.ordering.optimised ? pool_.fills_half_a_round(room)
+                                                                : pool_.fills_half_a_batch();
     if ((!is_half_full && progress().busy) || is_braked()) return;
     if (!pool_.fills_half_a_batch() && shared_.spacing.postpones()) return;
     std::vector<wire::BatchPtr> batches = take_round(room);
@@ -436,17 +409,15 @@ void IntegratedOrdering::follow_proposals(std::size_t new_batches) {
   const hierarchy::Progress now = progress();
   const bool leads = now.leader == epoch_.self && now.constrained;
   proposed_ = leads ? std::max(proposed_, now.aru) + new_batches : 0;
-  shared_.spacing.follow({state_.order.rules(), leads, proposed_, now.aru});
+  shared_.spacing.follow({leads, proposed_, now.aru});
 }
 
 std::size_t IntegratedOrdering::room_in_round() const {
-  return std::min(executor_.core().room(), executor_.aggregates() ? limits::kMaxRoundBatches : 1);
+  return std::min(executor_.core().room(),
+                  epoch_.cluster.ordering.optimised ? limits::kMaxRoundBatches : 1);
 }
 
-bool IntegratedOrdering::is_braked() {
-  return state_.order.rules().has(Feature::kBacklog) &&
-         !brake_.allows_proposal(state_.order.executed());
-}
+bool IntegratedOrdering::is_braked() { return !brake_.allows_proposal(state_.order.executed()); }
 
 // A round ends at about the size of a local batch, so full batches do not wait for each other.
 std::vector<wire::BatchPtr> IntegratedOrdering::take_round(std::size_t room) {
@@ -478,7 +449,7 @@ void IntegratedOrdering::expect_work() {
 }
 
 void IntegratedOrdering::seal_output() {
-  shared_.seal_output(guard_.promises(progress()) == Promises::kAllowed, is_paced(), box_.output());
+  shared_.seal_output(guard_.promises(progress()) == Promises::kAllowed, box_.output());
   if (progress().leader == epoch_.self) brake_.on_sent(box_.output().sends);
 }
 
@@ -509,7 +480,6 @@ void IntegratedOrdering::add_status(wire::StatusReply& reply) const {
   guard_.add_status(reply);
   pool_.add_status(reply);
   catch_up_.add_status(reply);
-  if (!is_paced()) return;
   shared_.add_status(*reply.mutable_pace());
   pace_.add_status(*reply.mutable_pace());
 }

@@ -43,7 +43,6 @@ class IntegratedOrdering final : public Ordering {
   void throttle(std::set<Bytes> clients, std::set<Bytes> liable) override {
     window_.rest(std::move(clients), std::move(liable));
   }
-  void expect_rules(Rules rules) override { guard_.expect_rules(rules); }
   bool hand_over() override { return shared_.lead.hand_over(); }
   void move_lead(const wire::LeadRequest& request) override { shared_.lead.on_request(request); }
   void finish_step() override;
@@ -64,7 +63,6 @@ class IntegratedOrdering final : public Ordering {
 
  private:
   hierarchy::Progress progress() const { return executor_.core().progress(); }
-  bool is_paced() const { return state_.order.rules().has(Feature::kPace); }
   EmptyBatches::Position position() const;
   RepresentativePace::Position pace_position() const;
   void on_forwarded(ServerId from, const verify::ForwardedUpdates& in);
@@ -78,7 +76,6 @@ class IntegratedOrdering final : public Ordering {
   void follow_last_leaders();
   void follow_lead();
   bool skips_leaders() const;
-  bool has_term_expired();
   void follow_term();
   void ask_for_checkpoint();
   void propose();
@@ -104,7 +101,6 @@ class IntegratedOrdering final : public Ordering {
   site::UpdateWindow& window_ = shared_.window;
   FlowControl& flow_ = shared_.flow;
   EmptyBatches& empty_batches_ = shared_.empty_batches;
-  LeaderTerm& term_ = shared_.term;
   LastLeaders& last_leaders_ = shared_.last_leaders;
 
   PromiseGuard guard_;

@@ -43,17 +43,14 @@ std::optional<Readmission::Reach> PromiseGuard::next_reach(const hierarchy::Prog
 }
 
 StartWait::Here PromiseGuard::here(const hierarchy::Progress& now) const {
-  const bool raised =
-      order_.rules().has(Feature::kUntimedStart) || expected_rules_.has(Feature::kUntimedStart);
-  return {raised, reach(now).view >> 32, order_.executed(), now.leader_site == epoch_.self.site};
+  return {reach(now).view >> 32, order_.executed(), now.leader_site == epoch_.self.site};
 }
 
 bool PromiseGuard::on_message(ServerId from, const wire::Introduction& in,
                               const hierarchy::Progress& now,
                               const hierarchy::LastVotes& last_votes) {
   if (in.has_start_question()) {
-    start_wait_.on_question(from, in.start_question(), here(now), last_votes.of(from.site),
-                            gate_.voting());
+    start_wait_.on_question(from, in.start_question(), here(now), last_votes.of(from.site));
   } else if (in.has_start_answer()) {
     start_wait_.on_answer(from, in.start_answer());
   }
@@ -62,8 +59,6 @@ bool PromiseGuard::on_message(ServerId from, const wire::Introduction& in,
 
 bool PromiseGuard::follow_start_wait(const hierarchy::Progress& now) {
   const StartWait::Here position = here(now);
-  // Its peers remember it, so its site is not empty. They may run a release that does not answer.
-  if (gate_.is_recovering()) start_wait_.end_unless_binding();
   // What was decided in an earlier view may break a forgotten promise for a later one.
   if (start_wait_.follow(position)) return position.view != start_wait_.remembered().view;
   if (!start_wait_.waits()) return false;

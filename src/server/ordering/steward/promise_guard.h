@@ -20,8 +20,6 @@ class PromiseGuard {
                StartWait& start_wait, step::Outbox& box)
       : epoch_(epoch), order_(order), gate_(gate), start_wait_(start_wait), box_(box) {}
 
-  void expect_rules(Rules rules) { expected_rules_ = rules; }
-
   Promises promises(const hierarchy::Progress& now) const;
   VotingGate::Standing standing(const hierarchy::Progress& now) const;
   // The reach to ask for, well before the present one is used up.
@@ -50,7 +48,6 @@ class PromiseGuard {
   const VotingGate& gate_;
   StartWait& start_wait_;
   step::Outbox& box_;
-  Rules expected_rules_ = Rules::oldest();
   std::uint32_t told_in_round_ = 0;  // of the start wait
 };
 

@@ -100,21 +100,11 @@ TEST_F(RepresentativePaceTest, ComplainsAfterItsBudgetAndAsksForAViewWhileItsSit
 // With beats of 2 ms, the allowance is 696 ms, and the leader may pause for 58 ms.
 TEST_F(RepresentativePaceTest, ExcusesThePauseBetweenProposalsBeyond12Beats) {
   round_trip_ = 600ms;
-  shared_.spacing.follow({Rules::newest()});
   run(2s);
   submit();
   run(720ms);
   EXPECT_EQ(debt(), 0ms);
   run(kLook);
-  EXPECT_EQ(debt(), kLook);
-}
-
-TEST_F(RepresentativePaceTest, ExcusesNoPauseInVersion8) {
-  round_trip_ = 600ms;
-  shared_.spacing.follow({Rules(8)});
-  run(2s);
-  submit();
-  run(700ms);
   EXPECT_EQ(debt(), kLook);
 }
 

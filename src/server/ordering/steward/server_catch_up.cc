@@ -42,14 +42,10 @@ bool ServerCatchUp::keeps(Sequence n) const {
          (target_ > 0 || n > window_end() || n <= kept_->highest());
 }
 
-bool ServerCatchUp::may_keep_backlog() const {
-  return store_ != nullptr && order_.rules().has(Feature::kBacklog);
-}
-
 // Each core would ask for a copy of its own. Copies of large batches delay the votes behind them on
 // the link, which makes the cores ask again, so the servers take turns instead.
 bool ServerCatchUp::is_asking() const {
-  return kept_ || (heard_ > executed() && answer_time() > Duration(0) && may_keep_backlog());
+  return kept_ || (heard_ > executed() && answer_time() > Duration(0) && store_ != nullptr);
 }
 
 // --- inputs
@@ -69,7 +65,7 @@ void ServerCatchUp::note(Sequence n, const wire::BatchPtr& batch) {
 }
 
 void ServerCatchUp::on_fetch_target(Sequence target) {
-  if (!may_keep_backlog()) return;
+  if (store_ == nullptr) return;
   if (target <= executed()) target = 0;
   if (std::exchange(target_, target) == target) return;
   target_proof_ = nullptr;
@@ -127,7 +123,7 @@ void ServerCatchUp::on_site_message(ServerId from, const hierarchy::SiteWordPtr&
   const Sequence n = body.has_accept() ? body.accept().sequence() : body.proposal().sequence();
   note(n, message->batch);
   if (message->batch) on_proposal(n);
-  if (!kept_ && n > window_end() && may_keep_backlog()) begin_beyond_window(n, body.has_proposal());
+  if (!kept_ && n > window_end() && store_ != nullptr) begin_beyond_window(n, body.has_proposal());
   if (!kept_ || !keeps(n) || !kept_->add_vote(n, message)) return;
   const bool distributes = from.site != epoch_.self.site ||
                            executor_.core().progress().representative == epoch_.self.server;

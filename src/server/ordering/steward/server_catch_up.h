@@ -62,7 +62,6 @@ class ServerCatchUp {
   Sequence followed() const;
   Sequence window_end() const;
   bool keeps(Sequence n) const;
-  bool may_keep_backlog() const;
   bool is_asking() const;
   bool asks_for_core() const { return target_ == 0 && is_asking(); }
   void note(Sequence n, const wire::BatchPtr& batch);

@@ -32,6 +32,20 @@ TEST_F(UpdatePoolTest, AnnouncesALateUpdateToItsSiteAndToEveryCounterpart) {
   EXPECT_EQ(announced[1].to, (std::vector<ServerId>{{0, 1}, {2, 1}, {2, 5}}));
 }
 
+TEST_F(UpdatePoolTest, ShowsAnOverdueUpdateToItsRepresentativeAndThenSuspectsIt) {
+  now_.view.global = now_.leader_site = now_.leader.site = 1;
+  pool_.on_client_update(update(1), now_.leader);
+  bool suspects = false;
+  for (Sequence others = 1; others < 1000 && !suspects; ++others) {
+    state_.application.execute(others, wire::make_batch({}));
+    suspects = pool_.on_late_timer(now_);
+  }
+  EXPECT_TRUE(suspects);
+  EXPECT_TRUE(std::ranges::any_of(take_sent(wire::KIND_FORWARD), [&](const step::Outgoing& sent) {
+    return sent.to == std::vector{now_.leader} && body_of<wire::Forward>(sent).overdue();
+  }));
+}
+
 TEST_F(UpdatePoolTest, ANewLeaderSiteGetsOnlyTheUpdatesOfThisSitesClients) {
   pool_.on_client_update(update(1), now_.leader);
   pool_.on_forwarded({0, 1}, {{update(2)}}, now_);

@@ -74,9 +74,9 @@ class PacePartTest : public ComposedPartTest {
   // The last proposals of this site have needed so long to be committed.
   void time_proposals(Duration round_trip) {
     for (Sequence sequence = 1; sequence <= 2; ++sequence) {
-      shared_.spacing.follow({Rules::newest(), true, sequence, sequence - 1});
+      shared_.spacing.follow({true, sequence, sequence - 1});
       pass(round_trip);
-      shared_.spacing.follow({Rules::newest(), true, sequence, sequence});
+      shared_.spacing.follow({true, sequence, sequence});
     }
   }
 

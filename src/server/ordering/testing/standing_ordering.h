@@ -30,7 +30,6 @@ class StandingOrdering final : public Ordering {
   void on_fetched(const step::Fetched& /*fetched*/) override {}
   std::uint64_t renew_keys(const Bytes& /*command*/) override { return 0; }
   void throttle(std::set<Bytes> /*clients*/, std::set<Bytes> /*liable*/) override {}
-  void expect_rules(Rules /*rules*/) override {}
   void finish_step() override {}
   void seal_output() override {}
   bool voting() const override { return votes; }

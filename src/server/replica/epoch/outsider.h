@@ -28,7 +28,6 @@ class Outsider : public Server {
   wire::StatusReply status() override;
   bool voting() const override { return false; }
   bool waits_for_repair() const override { return true; }
-  void expect_rules(Rules /*rules*/) override {}
   void check_invariants() const override {}
 
  protected:
