@@ -14,3 +14,5 @@ add_executable(recorder recorder/access_cases.cc recorder/command_cases.cc
 steward_test_code(recorder wire)
 steward_join(recorder)
 target_link_libraries(recorder PRIVATE steward_recordings)
+
+add_subdirectory(ordering)

@@ -1,0 +1,175 @@
+#include "recording.h"
+
+#include <zstd.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+#include "common/byte_reader.h"
+#include "common/check.h"
+#include "config/cluster_file.h"
+#include "crypto/ideal.h"
+#include "crypto/key_files.h"
+#include "protocol/epochs/testing/changing_cluster.h"
+#include "server/replica/epoch/epoch_exchange.h"
+#include "server/replica/epoch/quarantine.h"
+#include "server/step/outbox.h"
+#include "server/step/store_layout.h"
+
+namespace steward::recordings {
+namespace {
+
+void write_whole_file(const std::string& path, const Bytes& content) {
+  std::ofstream file(path, std::ios::binary);
+  file << content << std::flush;
+  STEWARD_CHECK(file.good());
+}
+
+void append_pairs(Bytes& out, const std::map<Bytes, Bytes>& pairs) {
+  for (const auto& [key, value] : pairs) {
+    append_framed(out, key);
+    append_framed(out, value);
+  }
+}
+
+// Returns the cluster's id, or nothing if the file is refused.
+Bytes id_of_cluster(const Bytes& cluster_pub) {
+  std::string folder = std::filesystem::temp_directory_path() / "steward-recording-XXXXXX";
+  STEWARD_CHECK(mkdtemp(folder.data()) != nullptr);
+  write_whole_file(crypto::cluster_keys_path(folder), cluster_pub);
+  const auto keys = crypto::load_cluster_keys(crypto::cluster_keys_path(folder));
+  std::filesystem::remove_all(folder);
+  return keys ? keys->directory.cluster_id().str() : Bytes();
+}
+
+std::uint32_t number_in(const Bytes& text) { return static_cast<std::uint32_t>(std::stoul(text)); }
+
+}  // namespace
+
+void write_recording(const std::string& path, const std::vector<Step>& steps) {
+  Bytes plain;
+  for (const Step& step : steps) {
+    append_u8(plain, static_cast<std::uint8_t>(step.input));
+    append_framed(plain, step.bytes);
+    append_framed(plain, step.outcome);
+  }
+  Bytes packed(ZSTD_compressBound(plain.size()), '\0');
+  const std::size_t size =
+      ZSTD_compress(packed.data(), packed.size(), plain.data(), plain.size(), ZSTD_CLEVEL_DEFAULT);
+  STEWARD_CHECK(ZSTD_isError(size) == 0);
+  write_whole_file(path, packed.substr(0, size));
+}
+
+std::vector<Step> read_recording(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  const Bytes packed(std::istreambuf_iterator<char>(file), {});
+  const auto size = ZSTD_getFrameContentSize(packed.data(), packed.size());
+  STEWARD_CHECK(size < ZSTD_CONTENTSIZE_ERROR);
+  Bytes plain(size, '\0');
+  STEWARD_CHECK(ZSTD_decompress(plain.data(), size, packed.data(), packed.size()) == size);
+  std::vector<Step> steps;
+  ByteReader in(plain);
+  while (in.ok() && !in.at_end()) {
+    steps.push_back({static_cast<Input>(in.u8()), Bytes(in.framed()), Bytes(in.framed())});
+  }
+  STEWARD_CHECK(in.ok());
+  return steps;
+}
+
+void HashedService::execute(Sequence /*sequence*/, const wire::BatchPtr& batch) {
+  for (const Bytes& update : batch->items) settle(update);
+  state_ = crypto::sha256_parts({state_.view(), batch->digest.view()});
+}
+
+void HashedService::settle(BytesView signed_update) {
+  if (const auto key = site::update_key(signed_update)) settled_.insert(*key);
+}
+
+std::optional<Bytes> HashedService::get(BytesView name) const {
+  const auto found = backlog_.find(Bytes(name));
+  return found == backlog_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::uint64_t HashedService::bytes() const {
+  std::uint64_t sum = 0;
+  for (const auto& [name, value] : backlog_) sum += value.size();
+  return sum;
+}
+
+Bytes Player::play(Input input, const Bytes& bytes) {
+  switch (input) {
+    case Input::kClusterFile:
+      config_ = config::parse_cluster_file(bytes, "the recording").value().config;
+      break;
+    case Input::kVersion:
+      service_.set_rules(Rules(number_in(bytes)));
+      break;
+    case Input::kSite:
+      begin_machine(number_in(bytes));
+      break;
+    case Input::kEvents:
+      return execute(bytes);
+    case Input::kExpiredUpdate:
+      service_.settle(bytes);
+      break;
+    case Input::kPendingChange:
+      service_.begin_change();
+      break;
+    case Input::kStoredPair: {
+      ByteReader in(bytes);
+      store_.pairs.insert({Bytes(in.framed()), Bytes(in.framed())});
+      break;
+    }
+    case Input::kDeclaredCopy:
+      return start_on_copy();
+    case Input::kClusterKeys:
+      return id_of_cluster(bytes);
+  }
+  return {};
+}
+
+void Player::begin_machine(SiteId site) {
+  const Quorums servers = config_.sites.at(site).quorums();
+  const auto dealt = crypto::IdealAuthority(1).site("site", servers.quorum(), servers.peers);
+  machine_ = std::make_unique<site::LogicalMachine>(config_, wire::Domain{"cluster", 0}, site,
+                                                    dealt.key, service_);
+}
+
+Bytes Player::execute(const Bytes& batch) {
+  site::LmOutputs out;
+  machine_->execute(machine_->executed() + 1, *wire::decode_batch(batch).value(), out);
+  PageChanges changes;
+  machine_->collect(changes);
+  for (auto& [key, content] : changes) pages_[key] = std::move(content);
+  Bytes state = service_.checkpoint().str();
+  append_framed(state, out.signing ? out.signing->root.str() : Bytes());
+  for (const auto& [key, content] : pages_) {
+    if (!content) continue;
+    append_u64(state, key);
+    append_framed(state, *content);
+  }
+  append_pairs(state, service_.backlog_records());
+  return crypto::sha256(state).str();
+}
+
+// The quarantine reads no key, so any cluster whose epoch began with this version serves.
+Bytes Player::start_on_copy() {
+  constexpr ServerId kSelf{0, 0};
+  epochs::ChangingCluster cluster(3, service_.rules());
+  const ordering::EpochConfig epoch{config_, kSelf, cluster.now().keys, {}, 1};
+  step::Outbox box(kSelf, epoch.site().servers.size());
+  replica::EpochExchange exchange(cluster.chain(), cluster.now().member(kSelf), nullptr, box);
+  replica::Quarantine quarantine(epoch, exchange, box);
+  quarantine.open(step::layout::load(store_).value(), /*restored=*/true,
+                  std::make_shared<replica::ProcessMemory>());
+  quarantine.start();
+  STEWARD_CHECK(store_.write(box.output().write, true).ok());
+  Bytes state = quarantine.holds() ? "held" : "free";
+  append_pairs(state, store_.pairs);
+  return crypto::sha256(state).str();
+}
+
+}  // namespace steward::recordings
