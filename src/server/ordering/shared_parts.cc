@@ -41,8 +41,6 @@ void SharedParts::on_timer(step::TimerName timer) {
       return transit.on_timer();
     case Own::kStartWait:
       return start_wait.on_timer();
-    case Own::kTerm:
-      return;
     case Own::kSynced:
       return beats.on_timer(timer.number);
     case Own::kSiteEcho:

@@ -42,7 +42,6 @@ enum class TimerClass : std::uint64_t {
   kSpace,
   kStartWait,
   kForkWatch,
-  kTerm,
   kPosition,
   kSupply,
   kRelay,

@@ -52,7 +52,6 @@ enum class SharedTimer {
   kEvidence,
   kTransit,
   kStartWait,
-  kTerm,
   kSynced,
   kSiteEcho,
   kLeaving,
@@ -143,7 +142,6 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kSpace: return among<Own>(ServerTimer::kSpace);
     case kStartWait: return among<Own>(SharedTimer::kStartWait);
     case kForkWatch: return among<Own>(ServerTimer::kForkWatch, NodeTimer::kForkWatch);
-    case kTerm: return among<Own>(SharedTimer::kTerm);
     case kPosition: return among<Own>(NodeTimer::kPosition, ExecutorTimer::kPosition);
     case kSupply: return among<Own>(NodeTimer::kSupply, ExecutorTimer::kSupply);
     case kRelay: return among<Own>(NodeTimer::kRelay);
