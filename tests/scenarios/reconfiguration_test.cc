@@ -16,7 +16,10 @@ class DelaysTheInitialState final : public Strategy {
     wire::Envelope envelope;
     if (!envelope.ParseFromString(*frame) || envelope.epoch() == 0) return frame;
     if (!until_) until_ = scene.now + 900ms;
-    return envelope.kind() == wire::KIND_TIMER_EXPIRED && scene.now < *until_ ? nullptr : frame;
+    // Followers also show the leader a complete vote that waits to be ordered.
+    const bool may_hold_vote =
+        envelope.kind() == wire::KIND_TIMER_EXPIRED || envelope.kind() == wire::KIND_PACE;
+    return may_hold_vote && scene.now < *until_ ? nullptr : frame;
   }
 
  private:
@@ -188,7 +191,6 @@ TEST_F(Reconfiguration, TheInitialStateOutlastsCheckpointsWithoutAState) {
   config.ordering.checkpoint_interval = 16;
   config.ordering.local_window = 8;
   WorldOptions options;
-  options.rules = 7;  // Under version 8, this run reaches no checkpoint before the state.
   options.workload = {.users = 60, .think = 20s, .spread = 800ms, .read_percent = 0};
   world_ = *World::make(config, options);
   world_->corrupt({{0, 0}}, std::make_unique<DelaysTheInitialState>());
