@@ -51,7 +51,7 @@ const std::map<Feature, std::string> kRecordingOf = {
 // Returns the number of the first step that has another outcome than the recorded one.
 std::optional<std::size_t> first_difference(const std::string& name) {
   const std::vector<Step> steps = read_recording(RECORDINGS "/" + name + ".zst");
-  Player player;
+  InputPlayer player;
   for (std::size_t i = 0; i < steps.size(); ++i) {
     if (player.play(steps[i].input, steps[i].bytes) != steps[i].outcome) return i;
   }

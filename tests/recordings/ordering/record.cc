@@ -130,7 +130,7 @@ class Script {
 
  private:
   SiteId self_;
-  Player player_;
+  InputPlayer player_;
   Steps steps_;
 };
 
@@ -342,7 +342,7 @@ Steps contradicted_copy(std::uint32_t version) { return start_on_copy(version, t
 Steps cluster_id(const std::string& cluster_pub) {
   std::ifstream file(cluster_pub);
   const Bytes text(std::istreambuf_iterator<char>(file), {});
-  const Bytes id = Player().play(Input::kClusterKeys, text);
+  const Bytes id = InputPlayer().play(Input::kClusterKeys, text);
   STEWARD_CHECK(!id.empty());
   return {{Input::kClusterKeys, text, id}};
 }

@@ -99,7 +99,7 @@ std::uint64_t HashedService::bytes() const {
   return sum;
 }
 
-Bytes Player::play(Input input, const Bytes& bytes) {
+Bytes InputPlayer::play(Input input, const Bytes& bytes) {
   switch (input) {
     case Input::kClusterFile:
       config_ = config::parse_cluster_file(bytes, "the recording").value().config;
@@ -131,14 +131,14 @@ Bytes Player::play(Input input, const Bytes& bytes) {
   return {};
 }
 
-void Player::begin_machine(SiteId site) {
+void InputPlayer::begin_machine(SiteId site) {
   const Quorums servers = config_.sites.at(site).quorums();
   const auto dealt = crypto::IdealAuthority(1).site("site", servers.quorum(), servers.peers);
   machine_ = std::make_unique<site::LogicalMachine>(config_, wire::Domain{"cluster", 0}, site,
                                                     dealt.key, service_);
 }
 
-Bytes Player::execute(const Bytes& batch) {
+Bytes InputPlayer::execute(const Bytes& batch) {
   site::LmOutputs out;
   machine_->execute(machine_->executed() + 1, *wire::decode_batch(batch).value(), out);
   PageChanges changes;
@@ -156,7 +156,7 @@ Bytes Player::execute(const Bytes& batch) {
 }
 
 // The quarantine reads no key, so any cluster whose epoch began with this version serves.
-Bytes Player::start_on_copy() {
+Bytes InputPlayer::start_on_copy() {
   constexpr ServerId kSelf{0, 0};
   epochs::ChangingCluster cluster(3, service_.rules());
   const ordering::EpochConfig epoch{config_, kSelf, cluster.now().keys, {}, 1};

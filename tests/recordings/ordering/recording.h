@@ -80,7 +80,7 @@ class HashedService final : public site::Application, site::BacklogStore {
 };
 
 // Gives the inputs of one recording to the code that it is linked with.
-class Player {
+class InputPlayer {
  public:
   // Returns the outcome, which covers only what is signed, replicated or stored.
   Bytes play(Input input, const Bytes& bytes);
