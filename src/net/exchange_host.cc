@@ -15,9 +15,8 @@ Duration exchange_time() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
 }
 
-// The peer may have come back with an older program since the exchange last heard of it.
 void send_of_exchange(Peer& peer, const bodies::Output::Send& send) {
-  if (!peer.takes_offers() || peer.queued_frames() >= kMaxQueuedFrames) return peer.count_dropped();
+  if (peer.queued_frames() >= kMaxQueuedFrames) return peer.count_dropped();
   if (peer.reserve(send.frame->size())) peer.send(send.frame, send.stays_behind);
 }
 
@@ -35,7 +34,7 @@ ExchangeHost::ExchangeHost(asio::io_context& context, const LinksOptions& option
 void ExchangeHost::send(Peer& to, FramePtr frame) {
   if (frame->size() < bodies::kLeastBodyBytes) return to.send(std::move(frame));
   bodies::Output output;
-  if (to.id().site != self_.site && to.takes_offers() && to.can_ask()) {
+  if (to.id().site != self_.site && to.exchanges_bodies() && to.can_ask()) {
     to.release(frame->size());
     exchange_.send(exchange_time(), to.id(), std::move(frame), output);
   } else {
@@ -49,7 +48,7 @@ void ExchangeHost::send(Peer& to, FramePtr frame) {
 void ExchangeHost::receive(ServerId from, Bytes frame) {
   bodies::Output output;
   if (bodies::is_exchange_frame(frame)) {
-    if (from.site == self_.site && !peers_.at(from)->takes_offers()) return;
+    if (from.site == self_.site && !peers_.at(from)->exchanges_bodies()) return;
     exchange_.receive(exchange_time(), from, frame, output);
   } else {
     if (frame.size() < bodies::kLeastBodyBytes) return deliver_(from, std::move(frame));
@@ -70,7 +69,7 @@ void ExchangeHost::carry_out(bodies::Output output) {
       continue;
     }
     for (const auto& [id, peer] : peers_) {
-      if (id.site == self_.site && peer->takes_offers()) send_of_exchange(*peer, one);
+      if (id.site == self_.site && peer->exchanges_bodies()) send_of_exchange(*peer, one);
     }
   }
   for (auto& one : output.deliveries) deliver_(one.from, std::move(one.frame));

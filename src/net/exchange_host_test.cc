@@ -13,21 +13,20 @@ class ExchangeOverLinks : public testing::Test {
   static constexpr ServerId kNeighbour{0, 1};
   static constexpr ServerId kRemote{1, 0};
 
-  void start(ServerId id, bool takes_offers = true) {
+  void start(ServerId id) {
     LinksOptions options = cluster_.options(id);
     options.call_interval = 20ms;
-    options.takes_offers = takes_offers;
     servers_.try_emplace(id, options);
   }
   TestServer& at(ServerId id) { return servers_.at(id); }
-  bool agree(ServerId one, ServerId other) {
+  bool connect(ServerId one, ServerId other) {
     return eventually(
-        [&] { return at(one).peer(other).takes_offers && at(other).peer(one).takes_offers; });
+        [&] { return at(one).connected_with(other) && at(other).connected_with(one); });
   }
   bool start_both() {
     start(kSender);
     start(kRemote);
-    return agree(kSender, kRemote);
+    return connect(kSender, kRemote);
   }
   bool crosses(ServerId from, ServerId to, const Bytes& frame) {
     const auto copies = [&] { return std::ranges::count(at(to).frames_from(from), frame); };
@@ -54,7 +53,7 @@ class ExchangeOverLinks : public testing::Test {
 TEST_F(ExchangeOverLinks, ARepeatedFrameCrossesOnceWhoeverSendsIt) {
   ASSERT_TRUE(start_both());
   start(kNeighbour);
-  ASSERT_TRUE(agree(kNeighbour, kRemote));
+  ASSERT_TRUE(connect(kNeighbour, kRemote));
   for (int copy = 0; copy < 3; ++copy) ASSERT_TRUE(crosses(kSender, kRemote, large_));
   ASSERT_TRUE(crosses(kNeighbour, kRemote, large_));
   EXPECT_LT(at(kRemote).peer(kSender).bytes_in + at(kRemote).peer(kNeighbour).bytes_in,
@@ -67,7 +66,7 @@ TEST_F(ExchangeOverLinks, ARepeatedFrameCrossesOnceWhoeverSendsIt) {
 TEST_F(ExchangeOverLinks, WhatHasPassedWithinASiteIsNotFetched) {
   ASSERT_TRUE(start_both());
   start(kNeighbour);
-  ASSERT_TRUE(agree(kNeighbour, kRemote));
+  ASSERT_TRUE(connect(kNeighbour, kRemote));
   ASSERT_TRUE(eventually([&] { return at(kSender).connected_with(kNeighbour); }));
   ASSERT_TRUE(crosses(kSender, kNeighbour, large_));
   for (const ServerId id : {kSender, kNeighbour}) {
@@ -82,28 +81,12 @@ TEST_F(ExchangeOverLinks, TheLargestFramePasses) {
   EXPECT_TRUE(queue_empties());
 }
 
-TEST_F(ExchangeOverLinks, APeerThatReturnsWithAnOlderProgramGetsWholeFrames) {
-  ASSERT_TRUE(start_slow_transfer());
-  servers_.erase(kRemote);
-  ASSERT_TRUE(eventually([&] { return !at(kSender).peer(kRemote).connected; }));
-  start(kRemote, false);
-  ASSERT_TRUE(eventually(
-      [&] { return at(kSender).connected_with(kRemote) && at(kRemote).connected_with(kSender); }));
-  const Bytes frame(70'000, 'z');
-  for (int copy = 0; copy < 2; ++copy) {
-    ASSERT_TRUE(crosses(kSender, kRemote, frame));
-    ASSERT_TRUE(crosses(kRemote, kSender, frame));
-  }
-  EXPECT_EQ(at(kRemote).frames_from(kSender).size(), 2U);
-  EXPECT_TRUE(queue_empties());
-}
-
 TEST_F(ExchangeOverLinks, EitherEndMayRestartDuringATransfer) {
   for (const ServerId id : {kSender, kRemote}) {
     ASSERT_TRUE(start_slow_transfer());
     servers_.erase(id);
     const ServerId other = id == kSender ? kRemote : kSender;
-    ASSERT_TRUE(eventually([&] { return !at(other).peer(id).takes_offers; }));
+    ASSERT_TRUE(eventually([&] { return !at(other).peer(id).connected; }));
     ASSERT_TRUE(start_both());
     EXPECT_TRUE(crosses(kSender, kRemote, large_));
     EXPECT_TRUE(queue_empties());
@@ -123,7 +106,7 @@ TEST_F(ExchangeOverLinks, ABodyThatACutHasLostIsAskedForAgain) {
 TEST_F(ExchangeOverLinks, GarbageIsDroppedAndCounted) {
   start(kSender);
   for (const ServerId id : {kNeighbour, kRemote}) {
-    start(id, false);
+    start(id);
     ASSERT_TRUE(eventually([&] { return at(id).connected_with(kSender); }));
     for (const std::size_t size : {3U, 5000U})
       at(id).send(kSender, bodies::kFrameTag + Bytes(size, '\xff'));
@@ -141,7 +124,7 @@ TEST_F(ExchangeOverLinks, TinyAnswersBeyondTheLimitOfAQueueAreDropped) {
   cluster_.config.topology.shape = true;
   cluster_.config.topology.wide = {3600s, 0, 0};
   start(kSender);
-  ASSERT_TRUE(agree(kSender, kRemote));
+  ASSERT_TRUE(connect(kSender, kRemote));
   const Bytes mark = *bodies::encode(bodies::Type::kMark, std::uint64_t{1});
   for (std::uint64_t i = 0; i < kLimit + kExcess; ++i) at(kRemote).send(kSender, mark);
   ASSERT_TRUE(crosses(kRemote, kSender, "last"));

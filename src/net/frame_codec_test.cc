@@ -150,10 +150,13 @@ class CompressionOverLinks : public testing::Test {
     servers_.try_emplace(id, options);
   }
   TestServer& at(ServerId id) { return servers_.at(id); }
-  // The same word of the greeting says whether a peer takes offers and compressed frames.
-  bool greet(ServerId one, ServerId other) {
+  bool connect(ServerId one, ServerId other) {
     return eventually(
-        [&] { return at(one).peer(other).takes_offers && at(other).peer(one).takes_offers; });
+        [&] { return at(one).connected_with(other) && at(other).connected_with(one); });
+  }
+  bool compress(ServerId one, ServerId other) {
+    return eventually(
+        [&] { return at(one).peer(other).is_compressing && at(other).peer(one).is_compressing; });
   }
   bool crosses(ServerId from, ServerId to, const Bytes& frame) {
     at(from).send(to, frame);
@@ -166,7 +169,7 @@ class CompressionOverLinks : public testing::Test {
 
 TEST_F(CompressionOverLinks, OnlyFramesBetweenSitesShrink) {
   for (const ServerId id : {kSender, kNeighbour, kRemote}) start(id, true);
-  ASSERT_TRUE(greet(kSender, kRemote) && greet(kSender, kNeighbour));
+  ASSERT_TRUE(compress(kSender, kRemote) && connect(kSender, kNeighbour));
   const Bytes frame = json_records(900'000);  // It still needs several pieces.
   ASSERT_TRUE(crosses(kSender, kRemote, frame));
   ASSERT_TRUE(crosses(kSender, kNeighbour, frame));
@@ -179,11 +182,11 @@ TEST_F(CompressionOverLinks, OnlyFramesBetweenSitesShrink) {
 TEST_F(CompressionOverLinks, APeerThatReturnsWithoutItGetsAndSendsPlainFrames) {
   start(kSender, true);
   start(kRemote, true);
-  ASSERT_TRUE(greet(kSender, kRemote));
+  ASSERT_TRUE(compress(kSender, kRemote));
   servers_.erase(kRemote);
-  ASSERT_TRUE(eventually([&] { return !at(kSender).peer(kRemote).takes_offers; }));
+  ASSERT_TRUE(eventually([&] { return !at(kSender).peer(kRemote).connected; }));
   start(kRemote, false);
-  ASSERT_TRUE(greet(kSender, kRemote));
+  ASSERT_TRUE(connect(kSender, kRemote));
   ASSERT_TRUE(crosses(kSender, kRemote, json_records(1500)));
   ASSERT_TRUE(crosses(kRemote, kSender, json_records(1500)));
   EXPECT_EQ(at(kSender).peer(kRemote).compression.examined_bytes, 0U);
@@ -193,7 +196,7 @@ TEST_F(CompressionOverLinks, APeerThatReturnsWithoutItGetsAndSendsPlainFrames) {
 TEST_F(CompressionOverLinks, AMalformedFrameIsCountedAndTheLinkGoesOn) {
   start(kSender, true);
   start(kRemote, true);
-  ASSERT_TRUE(greet(kSender, kRemote));
+  ASSERT_TRUE(compress(kSender, kRemote));
   at(kSender).send(kRemote, HandMadeFrame{1 << 20, 16, 64 << 10}.unpadded());
   ASSERT_TRUE(crosses(kSender, kRemote, "next"));
   EXPECT_EQ(at(kRemote).frames_from(kSender).size(), 1U);

@@ -1,7 +1,6 @@
 // What the links of two servers say to each other, among the frames that they carry: whether
 // anybody is there, what the cluster file says, that two servers have one key. Such a frame begins
-// with a zero byte, as no envelope does; a server that does not know them refuses them like any
-// garbage.
+// with a zero byte, as no envelope does.
 #pragma once
 
 #include <memory>

@@ -150,7 +150,7 @@ Status Links::Impl::start() {
     if (auto added = add_peers(site); !added) return added;
   }
   const auto is_remote = [this](const auto& peer) { return peer.first.site != options_.self.site; };
-  if (options_.takes_offers && std::ranges::any_of(peers_, is_remote)) {
+  if (std::ranges::any_of(peers_, is_remote)) {
     exchange_ =
         std::make_unique<ExchangeHost>(context_, options_, peers_, callbacks_.on_server_frame);
   }

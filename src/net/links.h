@@ -78,7 +78,6 @@ struct LinksOptions {
   std::optional<ServerConfig> listen;  // in place of this server's address in the cluster file
   bool has_peers = true;               // False: this server is not a member of the current epoch.
   std::optional<UnknownGuestLimits> unknown_guests;  // Without it they are refused.
-  bool takes_offers = true;  // False: it exchanges no bodies, like a program before 0.5.
   bool compresses = false;  // It applies to peers in other sites that say the same (frame_codec.h).
 };
 
@@ -120,7 +119,7 @@ struct PeerStats {
   // These are only for peers in other sites, and are renewed in every call interval.
   std::optional<LinkLoad> load = {};
   bodies::PeerFlow flow = {};
-  bool takes_offers = false;  // Both ends have agreed to exchange bodies.
+  bool is_compressing = false;  // The peer has said on this connection that it compresses too.
   CompressionStats compression = {};
 };
 

@@ -20,11 +20,9 @@ Duration now() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
 }
 
-FramePtr make_hello(const Settings& settings, bool takes_offers, bool takes_compressed) {
+FramePtr make_hello(const Settings& settings, bool takes_compressed) {
   wire::LinkWord word;
   add_settings(settings, word);
-  word.set_takes_pieces(true);
-  word.set_takes_offers(takes_offers);
   word.set_takes_compressed(takes_compressed);
   return make_frame(word);
 }
@@ -47,12 +45,12 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
       max_queue_bytes_(
           options.max_peer_queue_bytes.value_or(wire::link_buffer_bytes(options.config))),
       settings_(options.settings),
-      may_exchange_(options.takes_offers && options.config.sites.size() > 1 &&
-                    !options.config.sites[options.self.site].is_executor(options.self.server) &&
-                    !options.config.sites[id.site].is_executor(id.server)),
+      exchanges_bodies_(options.config.sites.size() > 1 &&
+                        !options.config.sites[options.self.site].is_executor(options.self.server) &&
+                        !options.config.sites[id.site].is_executor(id.server)),
       may_compress_(options.compresses && id.site != options.self.site),
       emulated_round_trip_(emulated_round_trip(options, id.site)),
-      hello_(make_hello(options.settings, may_exchange_, may_compress_)),
+      hello_(make_hello(options.settings, may_compress_)),
       on_frame_(on_frame),
       on_twin_(on_twin),
       on_refused_(on_refused),
@@ -83,7 +81,7 @@ void Peer::send(FramePtr frame, bool stays_behind) {
     return;
   }
   // The size before compression decides, so that large frames keep their order.
-  const bool is_bulk = takes_pieces_ && !cut_ && frame->size() >= wire::kBulkBytes;
+  const bool is_bulk = !cut_ && frame->size() >= wire::kBulkBytes;
   if (takes_compressed_ && !cut_) frame = compress(frame);
   if (is_bulk || (stays_behind && !pieces_.empty())) {
     pieces_.add(std::move(frame));
@@ -192,9 +190,7 @@ void Peer::on_up(Connection& connection) {
 void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason) {
   connected_ = false;
   outgoing_ = nullptr;
-  takes_pieces_ = false;
   takes_compressed_ = false;
-  takes_offers_ = false;
   queued_bytes_ -= unsent.bytes;
   dropped_ += unsent.frames;
   discard_delayed(dropped_);
@@ -209,9 +205,7 @@ void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason
 void Peer::on_frame(Bytes frame) {
   if (outgoing_ == nullptr) return;
   const auto word = outgoing_->read_word(frame);
-  if (word && word->takes_pieces()) takes_pieces_ = true;
   if (word && word->takes_compressed()) takes_compressed_ = may_compress_;
-  if (word && word->takes_offers()) takes_offers_ = may_exchange_;
   if (!word || cut_) return;
   if (word->call() != 0) {
     wire::LinkWord answer;
@@ -301,7 +295,7 @@ PeerStats Peer::stats() const {
   stats.dropped_frames = dropped_;
   stats.cut_frames = cut_frames_;
   stats.cut = cut_;
-  stats.takes_offers = takes_offers_;
+  stats.is_compressing = takes_compressed_;
   stats.compression = {examined_bytes_.load(), saved_bytes_.load(), rejected_frames_.load()};
   const std::lock_guard lock(mutex_);
   stats.differs = differs_;

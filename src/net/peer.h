@@ -47,8 +47,8 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   void count_dropped() { ++dropped_; }
 
   ServerId id() const { return id_; }
-  // Whether it has agreed to the exchange of bodies on the current connection.
-  bool takes_offers() const { return takes_offers_; }
+  // Whether the two servers exchange bodies, which executors and clusters of one site do not.
+  bool exchanges_bodies() const { return exchanges_bodies_; }
   // Its requests for bodies need a connection in the other direction.
   bool can_ask() const { return incoming_.connected() && !cut_; }
 
@@ -91,7 +91,7 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   const std::string name_;  // for log lines
   const std::size_t max_queue_bytes_;
   const Settings& settings_;
-  const bool may_exchange_;
+  const bool exchanges_bodies_;
   const bool may_compress_;
   const Duration emulated_round_trip_;
   const FramePtr hello_;
@@ -106,8 +106,6 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   Incoming incoming_;
   std::deque<Delayed> delayed_;
   asio::steady_timer timer_;
-  bool takes_pieces_ = false;  // older programs do not
-  bool takes_compressed_ = false;
   Pieces pieces_;
   std::size_t overtaken_by_ = 0;  // bytes
   asio::steady_timer piece_timer_;
@@ -117,7 +115,7 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   OccasionalLog log_;
 
   std::atomic<bool> connected_ = false;
-  std::atomic<bool> takes_offers_ = false;
+  std::atomic<bool> takes_compressed_ = false;  // Both cluster files turn compression on.
   std::atomic<bool> cut_ = false;
   std::atomic<std::uint64_t> queued_bytes_ = 0;
   std::atomic<std::uint64_t> dropped_ = 0;

@@ -188,10 +188,6 @@ inline Duration pause_below_saturation(Duration crossing, std::uint32_t updates_
 // check of pace therefore ends the updates of each site that has met the bound.
 inline bool pace_updates_end(Duration best_mean, Duration bound) { return best_mean <= bound; }
 
-// "An older cluster version keeps its faults", and so does an older program: it takes no offers, so
-// every repeat to it or from it carries its bodies again.
-inline bool owes_end_of_overload(bool has_older_program) { return !has_older_program; }
-
 // "A large update is repeated late", because its copies could overload the links. A client that
 // has backed off needs one period for its probe before it repeats a small one.
 inline Duration time_to_repeat(const ClusterConfig& config, bool are_updates_small) {

@@ -116,7 +116,6 @@ std::vector<PairedFeature> paired_features() {
       {"unstated links", drew_mechanism("the file states no links")},
       {"misstated links", drew_mechanism("the file states wrong links")},
       {"changing links", drew_mechanism("the links change")},
-      {"older program", drew_mechanism("some servers take no offers")},
       {"compression", reached_probe("frame between sites compressed")},
       {"attack on bodies", drew_mechanism("Byzantine servers attack the exchange of bodies")},
       {"overload", reached_probe("overload ends with its load")},

@@ -200,9 +200,6 @@ Result<std::unique_ptr<World>> start_world(const ClusterConfig& config,
   if (!made) return made.error();
   World& world = **made;
   if (options.true_links) world.network().set_wide_links(*options.true_links);
-  for (const auto& [id, machine] : world.machines()) {
-    if (!options.takes_offers) world.network().transport().run_older_program(id);
-  }
   world.run_for(kStartUp);
   for (const auto& [id, machine] : world.machines()) machine->slow_cpu(options.processor_slowdown);
   if (!options.attack.empty()) {

@@ -19,7 +19,6 @@ struct MeasureOptions {
   Duration duration{1'000'000};
   std::uint32_t rounds = 3;
   std::optional<LinkConfig> true_links = {};  // They replace those that the cluster file states.
-  bool takes_offers = true;  // Otherwise every message carries its bodies, as in release 0.4.
   std::uint32_t processor_slowdown = 1;
 };
 

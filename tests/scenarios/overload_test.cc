@@ -351,14 +351,6 @@ TEST_P(ThinLinks, AMinuteOfOverloadEndsWithItsLoad) {
   EXPECT_GE(report.goodput_bytes_per_s, 200'000);
 }
 
-TEST_P(ThinLinks, WithoutOffersABurstExceedsTheBoundOnBytes) {
-  start(kThin);
-  for (const auto& [id, machine] : world_->machines()) {
-    world_->network().transport().run_older_program(id);
-  }
-  EXPECT_GT(run_overload(*world_, kBurst, {.patience = 0s}).link_bytes_per_sent_byte(), 3.5);
-}
-
 TEST_P(ThinLinks, LinksThatGain400msStillCarryTheLoad) {
   start(kRoomy);
   world_->after(2s, [this] {

@@ -164,7 +164,6 @@ set(soak_scenarios
   SharedUplinks.*
   Architectures/ThinLinks.ABystanderThatWithholdsDoesNotProlongAnOverload/*
   Architectures/ThinLinks.LinksThatGain400msStillCarryTheLoad/Paxos
-  Architectures/ThinLinks.WithoutOffersABurstExceedsTheBoundOnBytes/*
   Architectures/ThinLinks.AMinuteOfOverloadEndsWithItsLoad/*
   Architectures/LateReturn.ASiteIsReadmitted*
   Architectures/BadDay.ASiteThatReturns*

@@ -118,11 +118,11 @@ def fast_links(quick: bool) -> Experiment:
 
 def overload(quick: bool) -> Experiment:
     """The capacity is the rate of one link, because the leader site sends each update over each of
-    its links. The curves without offers are costly to simulate, so they have fewer points."""
-    def points(system: Point, loads: list[float], *options: str) -> dict[float, Point]:
+    its links."""
+    def points(system: Point, loads: list[float]) -> dict[float, Point]:
         thin = replace(system, latency_ms=25, rate_mbit=2, clients=72, payload=50_000)
         return {load: replace(thin, options=("--overload=30", "--stated-rate=none",
-                                             f"--offered={load * thin.rate_mbit:g}Mbit/s", *options))
+                                             f"--offered={load * thin.rate_mbit:g}Mbit/s"))
                 for load in loads}
 
     curves = []
@@ -130,9 +130,6 @@ def overload(quick: bool) -> Experiment:
         if system.wide == "pbft":
             continue
         curves.append(Curve(label, colour, points(system, [0.5, 10] if quick else [0.5, 1, 3, 10])))
-        if not quick:
-            curves.append(Curve(f"{label}, without offers", colour,
-                                points(system, [0.5, 10], "--no-offers"), dashed=True))
     x_label = "offered load, in multiples of a link's rate"
     panels = [Panel("Goodput", x_label, GOODPUT, curves, logarithmic="x"),
               Panel("Bytes on all links", x_label, AMPLIFICATION, curves, logarithmic="xy"),

@@ -40,7 +40,6 @@ struct MeasureFlags {
   std::string link_rate;
   std::string link_latency;
   std::string stated_rate;
-  bool no_offers = false;
   std::uint32_t slow_processors = 1;
   double overload_s = 0;
   std::string offered;
@@ -165,7 +164,6 @@ Result<sim::MeasureOptions> options_of(const MeasureFlags& flags, ClusterConfig&
   world.workload.think = Duration(static_cast<std::int64_t>(flags.pause_s * 1e6));
   options.attack = flags.attack;
   options.duration = Duration(static_cast<std::int64_t>(flags.duration_s * 1e6));
-  options.takes_offers = !flags.no_offers;
   options.processor_slowdown = flags.slow_processors;
   if (Status set = misstate_links(flags, config.topology, options); !set) return set.error();
   return options;
@@ -332,8 +330,6 @@ void add_link_options(process::Verb verb, MeasureFlags& flags) {
   verb.add_option("--stated-rate", flags.stated_rate,
                   "Tell the servers this rate instead of the true one. With 'none',\n"
                   "they know neither the rate nor the latency");
-  verb.add_flag("--no-offers", flags.no_offers,
-                "Let every message carry its bodies, as in release 0.4");
 }
 
 void add_load_options(process::Verb verb, MeasureFlags& flags) {

@@ -74,9 +74,8 @@ TEST_F(NetworkTest, ACutSiteHearsNothingAlsoNotWhatWasUnderWay) {
 
 TEST_F(NetworkTest, CompressionNeedsTwoSitesAndBothServers) {
   network_.transport().compress({25, {ServerId{1, 1}}});
-  network_.transport().run_older_program({1, 2});
   const auto frame = std::make_shared<const Bytes>(Bytes(1000, 'x'));
-  for (const ServerId other : {ServerId{0, 1}, ServerId{1, 1}, ServerId{1, 2}}) {
+  for (const ServerId other : {ServerId{0, 1}, ServerId{1, 1}}) {
     EXPECT_EQ(network_.transport().saved_bytes({0, 0}, other, frame), 0U);
     EXPECT_EQ(network_.transport().saved_bytes(other, {0, 0}, frame), 0U);
   }

@@ -17,10 +17,7 @@ Transport::Transport(const ClusterConfig& config, EventQueue& events, Carry carr
 void Transport::start(ServerId server, const ClusterConfig& config) {
   Host& host = hosts_[server];
   if (++host.processes > 1) pause(server, false);
-  if (host.is_older || config.sites.size() == 1 ||
-      config.sites[server.site].is_executor(server.server)) {
-    return;
-  }
+  if (config.sites.size() == 1 || config.sites[server.site].is_executor(server.server)) return;
   host.exchange = std::make_unique<bodies::BodyExchange>(
       server, bodies::Options{wire::link_buffer_bytes(config), 2 * longest_latency(config)});
 }
@@ -37,11 +34,6 @@ void Transport::pause(ServerId server, bool is_paused) {
   // The pause of one machine must not stop another that has the same id.
   host.is_paused = is_paused && host.processes == 1;
   for (const auto& [from, frame] : std::exchange(host.unread, {})) arrive(from, server, frame);
-}
-
-void Transport::run_older_program(ServerId server) {
-  hosts_[server].is_older = true;
-  hosts_[server].exchange.reset();
 }
 
 void Transport::attack(ServerId server, BodyAttack attack) {
@@ -63,14 +55,9 @@ void Transport::compress(Compression compression) {
   codec_.emplace();
 }
 
-bool Transport::compresses(ServerId server) const {
-  const auto host = hosts_.find(server);
-  return !compression_.without.contains(server) && (host == hosts_.end() || !host->second.is_older);
-}
-
 std::size_t Transport::saved_bytes(ServerId from, ServerId to, const bodies::FramePtr& frame) {
   if (!codec_ || from.site == to.site || frame->size() < net::kLeastCompressedBytes ||
-      !compresses(from) || !compresses(to)) {
+      compression_.without.contains(from) || compression_.without.contains(to)) {
     return 0;
   }
   if (const auto compressed = codec_->compress(frame); compressed != frame) {
@@ -85,7 +72,7 @@ void Transport::send(ServerId from, ServerId to, const bodies::FramePtr& frame) 
     return carry_(from, {to, frame});
   }
   bodies::Output output;
-  if (from.site != to.site && !hosts_[to].is_older) {
+  if (from.site != to.site) {
     hosts_[from].exchange->send(events_.now(), to, frame, output);
   } else {
     carry_(from, {to, frame});

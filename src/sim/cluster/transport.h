@@ -39,13 +39,11 @@ class Transport {
   void stop(ServerId server);
   void pause(ServerId server, bool is_paused);
 
-  // From now on this server neither makes nor takes offers.
-  void run_older_program(ServerId server);
   // The checker must count this server as Byzantine. A machine that replaces it is correct again.
   void attack(ServerId server, BodyAttack attack);
   void end_attack(ServerId server);
 
-  // From now on, frames between sites are compressed, except those of older programs.
+  // From now on, frames between sites are compressed.
   void compress(Compression compression);
   // Returns the bytes of this frame that its link does not have to carry.
   std::size_t saved_bytes(ServerId from, ServerId to, const bodies::FramePtr& frame);
@@ -58,13 +56,11 @@ class Transport {
     std::unique_ptr<bodies::BodyExchange> exchange;
     std::optional<BodyAttacker> attacker;
     int processes = 0;
-    bool is_older = false;
     bool is_paused = false;
     bool has_timer = false;
     std::vector<std::pair<ServerId, bodies::FramePtr>> unread;  // while it is paused
   };
 
-  bool compresses(ServerId server) const;
   void perform(ServerId server, bodies::Output output);
   void tick(ServerId server);
   void provoke(ServerId server, ServerId from, BytesView frame);

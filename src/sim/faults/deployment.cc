@@ -34,13 +34,12 @@ class DeploymentDraw {
       : run_(run), options_(options), out_(run.deployment), links_(run.config.topology.wide) {}
 
   void draw() {
-    draw_programs();
+    draw_body_attacks();
     draw_compression();
     if (!exemptions::links_may_differ_from_file(run_.config)) return;
     draw_statement();
     if (options_.faults.storms) draw_changes();
-    if (exemptions::owes_end_of_overload(!out_.older_programs.empty()) &&
-        chosen("an overload must end with its load", options_.draws_in_range ? 8 : 16)) {
+    if (chosen("an overload must end with its load", options_.draws_in_range ? 8 : 16)) {
       out_.overrun = draw_overrun();
     }
   }
@@ -54,23 +53,12 @@ class DeploymentDraw {
     return options_.draws_in_range ? wire::kLeastSupportedRate : kThinnestRate;
   }
 
-  void give_updates_bodies() {
+  void draw_body_attacks() {
+    if (!options_.byzantine || !chosen("Byzantine servers attack the exchange of bodies", 3))
+      return;
+    out_.body_attacks = random_;
     std::uint32_t& bytes = run_.world.workload.payload_bytes;
     bytes = std::max<std::uint32_t>(bytes, bodies::kLeastBodyBytes);
-  }
-
-  void draw_programs() {
-    if (options_.byzantine && chosen("Byzantine servers attack the exchange of bodies", 3)) {
-      out_.body_attacks = random_;
-      give_updates_bodies();
-    }
-    if (!chosen("some servers take no offers", 10)) return;
-    give_updates_bodies();
-    for (SiteId site = 0; site < run_.config.sites.size(); ++site) {
-      for (ServerIndex i = 0; i < run_.config.sites[site].members(); ++i) {
-        if (random_.below(2) == 0) out_.older_programs.push_back({site, i});
-      }
-    }
   }
 
   void draw_compression() {
@@ -187,7 +175,6 @@ std::vector<std::string> deploy(World& world, const Deployment& deployment) {
                            describe_links(*deployment.true_links),
                            describe_links(world.config().topology.wide)));
   }
-  for (const ServerId id : deployment.older_programs) network.transport().run_older_program(id);
   if (deployment.compression) network.transport().compress(*deployment.compression);
   for (const LinkChange& change : deployment.link_changes) {
     world.note(fmt::format("from {:.1f} s the links have {}", to_ms(change.at) / 1e3,

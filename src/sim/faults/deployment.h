@@ -1,5 +1,5 @@
-// What people deploy: cluster files that state no links or wrong ones, links that change, servers
-// that still run an older program, and more load than the links can carry.
+// What people deploy: cluster files that state no links or wrong ones, links that change, and more
+// load than the links can carry.
 #pragma once
 
 #include <cstddef>
@@ -29,7 +29,6 @@ struct Overrun {
 struct Deployment {
   std::optional<LinkConfig> true_links = {};  // It is set if the cluster file is wrong about them.
   std::vector<LinkChange> link_changes = {};  // The last one restores the links.
-  std::vector<ServerId> older_programs = {};
   std::optional<Compression> compression = {};
   std::optional<Random> body_attacks = {};
   std::optional<HeavyLoad> burst = {};  // It begins with the first change of the links.
