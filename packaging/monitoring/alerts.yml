@@ -97,8 +97,7 @@ groups:
       - record: steward:process:outdated
         expr: |
           max by (cluster, instance) (steward_epoch) < on (cluster) group_left steward:cluster:epoch
-      # The members of that epoch, as a correct server of a correct site describes them. It is empty
-      # while too many servers are of release 0.3, which exports no names.
+      # The members of that epoch, as a correct server of a correct site describes them.
       - record: steward:cluster:member
         expr: |
           topk by (cluster, peer_name) (1,

@@ -18,7 +18,7 @@ add_library(steward_verbs OBJECT
   out_file.cc reconfigure/change.cc reconfigure/change_archives.cc reconfigure/change_run.cc
   reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/key_backups.cc
   reconfigure/new_keys.cc reconfigure/open_changes.cc reconfigure/show.cc
-  reconfigure/site_return.cc reconfigure/stranded_clients.cc reconfigure/graph_changes.cc
+  reconfigure/site_return.cc reconfigure/graph_changes.cc
   snapshot/certificate.cc snapshot/fetched_store.cc snapshot/held_state.cc
   snapshot/restored_rules.cc snapshot/scratch_tape.cc
   snapshot/earlier_pieces.cc snapshot/manifest.cc snapshot/progress.cc snapshot/restore.cc

@@ -29,7 +29,7 @@ Client::Client(Options options)
       delay_(kMaxPatience),
       floor_(options_.trust, !options_.origin.empty()),
       receipts_(options_.trust, options_.read_receipt, options_.epoch_start),
-      next_session_(options_.first_session),
+      next_session_(options_.origin.empty() ? 1 : 0),
       lies_(options_.trust.servers(), 0),
       probed_(options_.trust.servers(), 0),
       informed_(options_.origin.empty()) {}
@@ -365,7 +365,7 @@ void Client::timer_fired(TimerId timer, Output& out) {
     query_is_late(id, request, out);
   } else if (!uninformed_.contains(id)) {
     update_is_late(id, request, out);
-  } else if (options_.trust.include_correct(reachable()) && ++request.waits >= kProbeAttempts) {
+  } else if (can_begin_without_quorum() && ++request.waits >= kProbeAttempts) {
     begin(out);
   } else {
     await_standings(id, out);
@@ -572,7 +572,6 @@ void Client::change_servers(const Options& cluster) {
   probed_.assign(options_.trust.servers(), 0);
   signals_.change_servers();
   quorum_reads_.change_servers();
-  said_rules_.clear();
   standings_.clear();
   for (auto& [id, request] : requests_) {
     request.forget_servers();

@@ -30,7 +30,6 @@
 #include "client/site_return.h"
 #include "common/backoff.h"
 #include "common/bytes.h"
-#include "common/features.h"
 #include "common/ids.h"
 #include "common/result.h"
 #include "common/time.h"
@@ -55,8 +54,6 @@ struct Options {
   // wire::kOriginBytes that no other process has. Without, this is the only one that ever has the
   // key, and does not ask where to begin.
   Bytes origin;
-  // Where sessions have no origin, or servers do not say where to begin: ids are at least this.
-  std::uint64_t first_session = 1;
   // Left out after ids that others with this key have used. Each process draws its own.
   std::uint64_t sessions_apart = 0;
   std::size_t max_outstanding = 1024;
@@ -130,20 +127,12 @@ class Client {
   void query_linearizable(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
                           Output& out, bool packed = false);
   // Whether such a read would first be tried without ordering now.
-  bool tries_quorum_reads() const {
-    return believed_rules_.has(Feature::kQuorumReads) &&
-           quorum_reads_.is_promising(options_, servers_);
-  }
+  bool tries_quorum_reads() const { return quorum_reads_.is_promising(options_, servers_); }
   // Completes with the signal's value (wire::decode_signal) as soon as that is `at_least`, and
   // within T0 in any case. It fails if too few servers of this epoch have ever told the value.
   void await_signal(wire::SignalWait wait, Token token, Output& out) {
     signals_.await(wait, token, {options_, servers_, out});
   }
-
-  // Asks where the servers stand, unless that was just done; and the rules that a correct one of
-  // them follows, as far as they have answered.
-  void probe(Output& out);
-  Rules rules() const { return believed_rules_; }
 
   // The host's monotonic time, from any start. The host tells it before update_signed, received,
   // timer_fired and connected. If it never does, no server is found slow.
@@ -177,7 +166,6 @@ class Client {
   struct Standing {
     Sequence sequence = 0;
     std::uint64_t next_session = 0;
-    std::uint64_t rules = 0;
     bool operator==(const Standing&) const = default;
   };
   struct Request {
@@ -298,6 +286,8 @@ class Client {
     return {servers_.connected().begin(), servers_.connected().end()};
   }
   wire::ClientMessage probe_message() const;
+  void probe(Output& out);  // It asks where the servers stand, unless that was just done.
+  bool can_begin_without_quorum() const;
   void probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out);
   void await_standings(RequestId id, Output& out);
   void begin(Output& out);
@@ -325,11 +315,9 @@ class Client {
   std::uint64_t probes_ = 0;
   bool just_probed_ = false;
   std::vector<std::uint64_t> probed_;  // the last that each server has answered
-  Claims said_rules_;                  // in that answer
-  Rules believed_rules_ = Rules::oldest();
-  bool informed_;                   // of where the servers stand, lately
-  bool begun_ = false;              // was so once
-  std::set<RequestId> uninformed_;  // updates that wait for it
+  bool informed_;                      // of where the servers stand, lately
+  bool begun_ = false;                 // was so once
+  std::set<RequestId> uninformed_;     // updates that wait for it
   std::map<ServerIndex, Standing> standings_;
   RequestId idle_from_ = 0;  // next_request_ at the last look
 };

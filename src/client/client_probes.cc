@@ -61,14 +61,12 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
   const std::uint64_t number = reply.id() - wire::kProbeIds;
   if (number > probes_) return;
   probed_[from] = std::max(probed_[from], number);
-  said_rules_[from] = reply.rules();
-  believed_rules_ = Rules(static_cast<std::uint32_t>(believe_number(said_rules_, options_.trust)));
   if (!floor_.sequence()) {
     floor_.hear(from, reply.sequence());
     if (floor_.sequence()) begin_waiting_reads(out);
   }
   if (uninformed_.empty()) return;
-  const Standing said{reply.sequence(), reply.next_session(), reply.rules()};
+  const Standing said{reply.sequence(), reply.next_session()};
   standings_[from] = said;
   const ServerList alike =
       servers_where(standings_, [&](const Standing& one) { return one == said; });
@@ -137,15 +135,18 @@ void Client::await_standings(RequestId id, Output& out) {
   out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
 }
 
+// A new process has to hear from a correct server, because it would otherwise choose sessions that
+// have expired, and could not tell what became of their updates.
+bool Client::can_begin_without_quorum() const {
+  return options_.trust.include_correct(begun_ ? reachable() : servers_in(standings_));
+}
+
 void Client::begin(Output& out) {
   const auto believed = [this](std::uint64_t Standing::*field) {
     return believe_field(standings_, field, options_.trust);
   };
-  const std::uint64_t next = believed(&Standing::next_session);
-  const bool first = !std::exchange(begun_, true);
-  const Rules rules(static_cast<std::uint32_t>(believed(&Standing::rules)));
-  if (first && next > 0 && rules.has(Feature::kSessionOwners)) next_session_ = 0;
-  skip_to(next);
+  begun_ = true;
+  skip_to(std::max<std::uint64_t>(1, believed(&Standing::next_session)));
   seen_ = std::max(seen_, believed(&Standing::sequence));
   informed_ = true;
   idle_from_ = next_request_;

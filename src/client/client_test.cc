@@ -79,7 +79,9 @@ TEST_F(ClientTest, ALiarIsOutvotedAndCountedAlsoWhenLate) {
 }
 
 TEST_F(ClientTest, SilenceMakesItAskAllWithDoublingPauses) {
-  client_.probe(out_);  // No further probe follows, because its timer never fires.
+  // A late read causes a probe. No further one follows, because its timer never fires.
+  client_.query("read", 0, 2, kDeadline, out_);
+  client_.timer_fired(armed(500ms), out_);
   submit();
   last_send();
   for (const Duration pause : {2s, 4s, 8s, 16s, 16s}) {

@@ -26,7 +26,6 @@ wire::ClientMessage EpochWatch::probe() {
 }
 
 wire::ClientMessage EpochWatch::question() const {
-  if (!may_change_) return probe();
   wire::ClientMessage message;
   *message.mutable_epoch_request() = chain_.request();
   return message;
@@ -62,7 +61,6 @@ bool EpochWatch::accepts(ServerId server) const {
 std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
                                                    const wire::ClientMessage& message) {
   const wire::QueryReply& reply = message.query_reply();
-  may_change_ = may_change_ || Rules(reply.rules()).has(Feature::kReconfiguration);
   if (reply.id() != wire::kEpochProbeId) return {};
   heard_of_.insert(from);
   if (reply.epoch() < chain_.current().number) {
@@ -77,7 +75,6 @@ std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
     level_.insert(from);
     return {};
   }
-  may_change_ = true;
   if (has_claimed_.insert(from).second) ticks_in_doubt_ = 0;
   if (!ahead_.insert(from).second) return {};
   return {chain_.current().member(from)};
@@ -101,7 +98,6 @@ std::vector<epochs::Member> EpochWatch::on_tick() {
   const bool is_served = is_confirmed();
   if (is_in_doubt()) ++ticks_in_doubt_;
   if (is_served) ticks_in_doubt_ = 0;
-  if (is_served && !may_change_) ticks_since_question_ = 0;
   if (++ticks_since_question_ < (is_served ? kTicksWhileServed : kTicksWhileCutOff)) return asked;
   ticks_since_question_ = 0;
   ++turn_;
@@ -115,7 +111,6 @@ std::vector<epochs::Member> EpochWatch::on_tick() {
 }
 
 bool EpochWatch::on_answer(const wire::ClientMessage& message) {
-  may_change_ = may_change_ || message.query_reply().epoch() > chain_.current().number;
   if (!chain_.take(message.epoch_reply())) return false;
   steward::probe<"client follows a change of the configuration">();
   level_.clear();
@@ -124,7 +119,6 @@ bool EpochWatch::on_answer(const wire::ClientMessage& message) {
   has_claimed_.clear();
   heard_of_.clear();
   ticks_in_doubt_ = 0;
-  may_change_ = true;
   return true;
 }
 

@@ -26,8 +26,7 @@ class EpochWatch {
   SiteId site() const;
 
   static wire::ClientMessage probe();
-  // Older releases take a request for the chain for an offence, so this is a probe too until some
-  // server has shown that the cluster can change.
+  // It asks for the links that follow the chain.
   wire::ClientMessage question() const;
 
   // Whether the host has to hold the servers' answers back. A later epoch may need more matching
@@ -61,7 +60,6 @@ class EpochWatch {
   std::set<ServerId> has_claimed_;  // a later epoch, which renews the doubt once for each server
   std::set<ServerId> heard_of_;     // have answered a probe in this epoch, or could not be reached
   std::uint32_t ticks_in_doubt_ = 0;
-  bool may_change_ = false;  // A server has said that the cluster's version allows it.
   std::uint32_t ticks_since_question_ = 0;
   std::size_t turn_ = 0;
 };

@@ -10,11 +10,10 @@ namespace {
 
 class EpochWatchTest : public ::testing::Test {
  protected:
-  std::size_t hear(ServerId from, std::uint32_t epoch, Rules rules = Rules::newest()) {
+  std::size_t hear(ServerId from, std::uint32_t epoch) {
     wire::ClientMessage message;
     message.mutable_query_reply()->set_id(wire::kEpochProbeId);
     message.mutable_query_reply()->set_epoch(epoch);
-    message.mutable_query_reply()->set_rules(rules.number());
     return watch_.on_message(from, message).size();
   }
   // The sites that are asked within so many ticks.
@@ -62,14 +61,6 @@ TEST_F(EpochWatchTest, AsksOtherSitesSoonWithoutItsOwnAndRarelyWithIt) {
   for (ServerIndex index = 0; index < 3; ++index) hear({2, index}, 0);
   EXPECT_TRUE(asked_within(29).empty());
   EXPECT_EQ(asked_within(1).size(), 3U);
-}
-
-TEST_F(EpochWatchTest, DoesNotAskServersOfAnOlderRelease) {
-  for (ServerIndex index = 0; index < 3; ++index) hear({2, index}, 0, Rules(6));
-  EXPECT_TRUE(asked_within(100).empty());
-  watch_.disconnected({2, 0});
-  EXPECT_FALSE(asked_within(2).empty());
-  EXPECT_FALSE(watch_.question().has_epoch_request());
 }
 
 TEST_F(EpochWatchTest, AnswersWaitUntilAQuorumHasConfirmedTheEpoch) {

@@ -54,7 +54,7 @@ TEST_F(FewReaders, OneGivesTheResultAndAnotherItsDigest) {
   EXPECT_EQ(believed(), truth_);
 }
 
-TEST_F(FewReaders, AnOlderProgramAnswersInFull) {
+TEST_F(FewReaders, AServerMayAnswerInFull) {
   say(1, truth_);
   say(2, truth_);
   EXPECT_EQ(believed(), truth_);

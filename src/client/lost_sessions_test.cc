@@ -127,14 +127,13 @@ class SharedKey : public ClientTest {
   SharedKey() : ClientTest({2, 3}, 4, Bytes(wire::kOriginBytes, 'a')) { submit(); }
 
   // Server 0 lies, and 1 hangs.
-  Send informed(std::uint64_t next_session, std::uint32_t rules, std::uint64_t lie = ~0ULL) {
+  Send informed(std::uint64_t next_session) {
     wire::ClientMessage message;
     wire::QueryReply& r = *message.mutable_query_reply();
     r.set_id(last_send().message.query().id());
-    r.set_rules(rules);
     for (const ServerIndex server : {0U, 2U, 3U}) {
       EXPECT_TRUE(out_.to_sign.empty());
-      r.set_next_session(server == 0 ? lie : next_session);
+      r.set_next_session(server == 0 ? ~0ULL : next_session);
       client_.received(server, message, out_);
     }
     sign_all();
@@ -143,27 +142,30 @@ class SharedKey : public ClientTest {
 };
 
 TEST_F(SharedKey, BeginsWhereCorrectServersSayWithOneThatAnswers) {
-  const Send send = informed(9, 3);
+  const Send send = informed(9);
   EXPECT_EQ(update_of(send).session(), 9 + kApart);
   EXPECT_EQ(send.to, std::vector<ServerIndex>{2});
 }
 
-TEST_F(SharedKey, GoesByTheClockUnderOlderRules) {
-  EXPECT_EQ(update_of(informed(9, 2)).session(), kTimeOfDay);
-}
-
-TEST_F(SharedKey, GoesByTheClockWhenNobodySays) {
+TEST_F(SharedKey, WaitsUntilACorrectServerHasSaidWhereToBegin) {
+  const std::uint64_t probe = last_send().message.query().id();
+  const auto says_next = [&](ServerIndex server, std::uint64_t next_session) {
+    wire::ClientMessage message;
+    message.mutable_query_reply()->set_id(probe);
+    message.mutable_query_reply()->set_next_session(next_session);
+    client_.received(server, message, out_);
+  };
+  says_next(0, ~0ULL);
+  for (int i = 0; i < 8; ++i) client_.timer_fired(armed(500ms), out_);
+  ASSERT_TRUE(out_.to_sign.empty());
+  says_next(2, 9);
   for (int i = 0; i < 4; ++i) client_.timer_fired(armed(500ms), out_);
   sign_all();
-  EXPECT_EQ(update_of(last_send()).session(), kTimeOfDay);
-}
-
-TEST_F(SharedKey, DoesNotGoByAClockThatIsBehind) {
-  EXPECT_EQ(update_of(informed(2 * kTimeOfDay, 2, 0)).session(), 2 * kTimeOfDay + kApart);
+  EXPECT_EQ(update_of(last_send()).session(), 9 + kApart);
 }
 
 TEST_F(SharedKey, DoesNotTakeAnothersResult) {
-  const Send send = informed(9, 3);
+  const Send send = informed(9);
   wire::Update others = update_of(send);
   others.set_origin(Bytes(wire::kOriginBytes, 'b'));
   reply(send.to[0], others, 0, "", wire::OUTCOME_SESSION_TAKEN);
@@ -174,7 +176,7 @@ TEST_F(SharedKey, DoesNotTakeAnothersResult) {
 }
 
 TEST_F(SharedKey, LeapsFurtherAfterEachLostSession) {
-  wire::Update lost = update_of(informed(9, 3));
+  wire::Update lost = update_of(informed(9));
   for (const std::uint64_t step : {1U, 4U, 16U}) {
     lost.set_origin(Bytes(wire::kOriginBytes, 'b'));
     for (const ServerIndex server : {0U, 3U}) reply(server, lost, 1, "the other's");
@@ -184,7 +186,7 @@ TEST_F(SharedKey, LeapsFurtherAfterEachLostSession) {
 }
 
 TEST_F(SharedKey, DoesNotRepeatAWriteWhoseResultIsGone) {
-  const wire::Update update = update_of(informed(9, 3));
+  const wire::Update update = update_of(informed(9));
   for (const ServerIndex server : {0U, 3U}) reply(server, update, 1, "", wire::OUTCOME_RESULT_GONE);
   client_.timer_fired(armed(2s), out_);
   EXPECT_EQ(update_of(last_send()).session(), update.session());

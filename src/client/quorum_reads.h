@@ -31,7 +31,7 @@ class QuorumReads {
     ServerList liars = {};
   };
 
-  // Whether a read is likely to succeed now. The owner checks the cluster version.
+  // Whether a read is likely to succeed now.
   bool is_promising(const Options& options, const Servers& servers) const;
   // A read uses the retry timer and the query ids of its request. It lasts until forget().
   void begin(std::uint64_t request, wire::Query query, const Context& context);

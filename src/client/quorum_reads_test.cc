@@ -15,14 +15,8 @@ class QuorumReader {
  public:
   static constexpr std::uint32_t kEpoch = 2;
 
-  explicit QuorumReader(Rules rules = Rules::newest()) : client_(options()) {
-    for (ServerIndex server = 0; server < 4; ++server) {
-      client_.connected(server, out_);
-      wire::ClientMessage message;
-      message.mutable_query_reply()->set_id(wire::kProbeIds);
-      message.mutable_query_reply()->set_rules(rules.number());
-      client_.received(server, message, out_);
-    }
+  QuorumReader() : client_(options()) {
+    for (ServerIndex server = 0; server < 4; ++server) client_.connected(server, out_);
     read();
   }
 
@@ -152,8 +146,7 @@ TEST(QuorumReads, NeedNoSecondRoundIfTheLastAnswerIsTheOldOne) {
   EXPECT_EQ(reader.believed(), value);
 }
 
-TEST(QuorumReads, AreOrderedAtVersion8AndWithoutAQuorum) {
-  EXPECT_TRUE(QuorumReader(Rules(8)).is_ordered());
+TEST(QuorumReads, AreOrderedWithoutAQuorum) {
   QuorumReader reader;
   reader.client().disconnected(0, reader.out());
   EXPECT_TRUE(reader.client().tries_quorum_reads());

@@ -1,7 +1,6 @@
-// Clients of release 0.3 refuse a cluster.pub or a link whose `rules` field names a cluster version
-// that they do not know, although a client need not know it. These two fields therefore stop at 7.
-// A later version is written where those clients ignore it (crypto/version_entry.h and
-// protocol/epochs/link_version.h).
+// In the stored formats of cluster.pub and of a link, the `rules` field stops at cluster version 7.
+// A later version is written beside it (crypto/version_entry.h and protocol/epochs/link_version.h).
+// Cluster ids and signatures cover both places, so this form cannot change.
 #pragma once
 
 #include "common/features.h"

@@ -15,14 +15,13 @@ namespace {
 using nlohmann::json;
 
 // The first without, the second with "rules", the third with an id that covers all of it, the
-// fourth with executors: an older program is to refuse what it does not know.
+// fourth with executors. Stored key folders have all four.
 constexpr char kClusterFormat[] = "steward cluster keys 2";
 constexpr char kClusterFormatWithRules[] = "steward cluster keys 3";
 constexpr char kClusterFormatCovered[] = "steward cluster keys 4";
 constexpr char kClusterFormatWithExecutors[] = "steward cluster keys 5";
 constexpr char kServerFormat[] = "steward server key 2";
-// Where cluster.pub has a version entry. A server of release 0.3 would overlook that entry and run
-// version 7, so it has to refuse its key.
+// A server's key has this format if its cluster.pub has a version entry.
 constexpr char kServerFormatWithVersion[] = "steward server key 3";
 constexpr char kClientFormat[] = "steward client key 2";
 constexpr char kJoiningServerFormat[] = "steward joining server key 1";

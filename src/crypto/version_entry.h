@@ -1,7 +1,7 @@
 // How cluster.pub names a first cluster version above 7 (common/rules_field.h). Its last client is
-// then a version entry, such as "cluster-version-8". The cluster's id covers the entry, and release
-// 0.3 computes the same id because it takes the entry for a client. The entry's key is a digest, so
-// nobody has a secret key for it.
+// then a version entry, such as "cluster-version-8". The cluster's id covers the entry as if it
+// were a client, so this form cannot change. The entry's key is a digest, so nobody has a secret
+// key for it.
 #pragma once
 
 #include "crypto/key_directory.h"

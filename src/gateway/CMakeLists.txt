@@ -1,7 +1,7 @@
 steward_library(gateway
   SOURCES
     foreign.cc resp.cc
-    commands/acl_commands.cc commands/colliding_arguments.cc commands/command_guard.cc
+    commands/acl_commands.cc commands/command_guard.cc
     commands/config_commands.cc commands/describe.cc commands/local_commands.cc
     commands/login_commands.cc commands/replies.cc commands/selection.cc
     connection/backlog.cc connection/blocking_pop.cc connection/buffers.cc connection/client.cc
@@ -20,7 +20,7 @@ target_compile_definitions(steward_gateway PRIVATE STEWARD_VERSION="${PROJECT_VE
 steward_test(gateway
   SOURCES
     foreign_test.cc resp_test.cc
-    commands/colliding_arguments_test.cc commands/selection_test.cc
+    commands/selection_test.cc
     connection/buffers_test.cc connection/connection_test.cc connection/connection_time_test.cc
     connection/outstanding_pops_test.cc connection/packer_test.cc connection/scheduler_test.cc
     connection/users_test.cc

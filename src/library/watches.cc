@@ -83,13 +83,13 @@ void Watches::add(Bytes prefix, Watch::Callback callback, std::optional<std::uin
   entry.topic.set_kind(kv::Topic::PREFIX);
   entry.topic.set_name(std::move(prefix));
   entry.topic.mutable_login()->set_key_only(true);
-  entry.is_resumed = from.has_value();
-  if (shared_ && !from) return join_shared(entry);
+  if (!from) return join_shared(entry);
+  // A watch that resumes could make all others wait, so it catches up on a follower of its own.
   const auto listener = [this, id](const std::vector<Notice>& notices) {
-    id == founder_ ? on_shared_notices(notices) : on_own_notices(id, notices);
+    on_own_notices(id, notices);
   };
   entry.own = std::make_shared<gateway::LogFollower>(host_, backend_, seen_, listener, from);
-  entry.own_handle = entry.own->subscribe(entry.topic);
+  entry.own->subscribe(entry.topic);
 }
 
 void Watches::cancel_all() {
@@ -125,14 +125,7 @@ void Watches::on_own_notices(Id id, const std::vector<Notice>& notices) {
   Entry& entry = entries_.at(id);
   for (const Notice& notice : notices) take(entry, notice, *entry.own);
   entry.state->advance_to(entry.own->position(), entry.own->confirmed_at());
-  if (!entry.own->shares_watches()) return;
-  if (!shared_ && !entry.is_resumed) {  // One that resumes could make all others wait.
-    shared_ = std::exchange(entry.own, nullptr);
-    founder_ = id;
-    entry.shared_handle = entry.own_handle;
-    entry.shared_from = shared_->position();
-    members_[entry.shared_handle] = &entry;
-  } else if (entry.shared_handle != 0) {
+  if (entry.shared_handle != 0) {
     move_if_caught_up(entry);
   } else if (entry.last_attempt < entry.own->confirmed_at()) {  // at most once for each renewal
     entry.last_attempt = entry.own->confirmed_at();

@@ -67,10 +67,8 @@ class Watches {
   struct Entry {
     std::shared_ptr<WatchState> state;
     kv::Topic topic;
-    bool is_resumed = false;
     Registered registered;  // It is empty once it has been called.
     std::shared_ptr<gateway::LogFollower> own;
-    Handle own_handle = 0;
     Handle shared_handle = 0;
     std::optional<std::uint64_t> shared_from;  // its first position at the shared follower
     WatchState::TimePoint last_attempt;        // to join the shared follower
@@ -92,7 +90,6 @@ class Watches {
   std::map<Id, Entry> entries_;
   Id last_id_ = 0;
   std::shared_ptr<gateway::LogFollower> shared_;
-  Id founder_ = 0;                    // The shared follower was made for this watch.
   std::map<Handle, Entry*> members_;  // of the shared follower
 };
 

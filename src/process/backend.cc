@@ -1,6 +1,5 @@
 #include "process/backend.h"
 
-#include <chrono>
 #include <memory>
 #include <utility>
 
@@ -23,9 +22,6 @@ connect::ClusterBackendOptions backend_of(const OwnClient& own, SiteId site) {
                    saved.error().message, chain_path(files.cluster_file));
     }
   };
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  out.first_session =
-      static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::nanoseconds>(now).count());
   return out;
 }
 

@@ -146,6 +146,8 @@ Option Option::needs(Option other) const { return Option(option_->needs(other.op
 
 Option Option::one_value_each() const { return Option(option_->allow_extra_args(false)); }
 
+Option Option::hidden() const { return Option(option_->group("")); }
+
 Option Option::not_empty() const {
   return Option(option_->check(
       [](const std::string& text) { return text.empty() ? "it is empty" : std::string(); }));

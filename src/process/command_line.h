@@ -25,6 +25,7 @@ class Option {
   Option required(bool is = true) const;
   Option envname(const std::string& name) const;
   Option show_default() const;
+  Option hidden() const;  // It is accepted, but --help does not list it.
   Option between(int least, int most) const;
   Option between(double least, double most) const;
   Option one_of(const std::vector<std::string>& values) const;

@@ -163,13 +163,6 @@ Status check_next(const ServerFlags& flags, const OwnServer& own, const epochs::
   if (!id) return bad_input("is no member after this change");
   const auto share = load_share(own, next, unlock);
   if (!share) return bad_input("lacks its share of the site's new key: " + share.error().message);
-  // The next run reads the file, which need not hold the share that this run signs with.
-  if (next.config.wide == WideProtocol::kSteward &&
-      !Rules(next.keys->rules).has(Feature::kRenewalInGlobalOrder) &&
-      share->share->epoch() != next.keys->sites[id->site].site->epoch()) {
-    return bad_input(
-        "has a renewed share in its key folder, with which the Steward protocol cannot sign");
-  }
   const auto listens_at = [&flags](const ServerConfig& listed) {
     return flags.listen.empty() ? listed : parse_listen(flags.listen, listed.port).value();
   };

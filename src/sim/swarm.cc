@@ -70,7 +70,8 @@ class MechanismDraw {
     draw_fast_links();
     draw_messages();
     draw_collections();
-    run_.world.has_redis_writers = chosen("users send pipelines and transactions to gateways", 8);
+    run_.world.has_redis_writers = begins_with(Feature::kPacks) &&
+                                   chosen("users send pipelines and transactions to gateways", 8);
     draw_deployment(run_, options_);
     draw_admission();
     draw_renewal();

@@ -15,7 +15,7 @@ Bytes tagged(std::string_view tag, BytesView scope) {
 constexpr std::size_t kEpochIdBytes = sizeof(crypto::Digest::bytes);
 
 // An epoch id covers the cluster's id. Signatures do not cover the version that may follow it,
-// because clients of release 0.3 verify some of them.
+// and stored chains and logs hold such signatures.
 Bytes tagged(std::string_view tag, const Domain& domain) {
   const BytesView epoch_id = BytesView(domain.epoch_id).substr(0, kEpochIdBytes);
   Bytes out = tagged(tag, epoch_id.empty() ? BytesView(domain.cluster_id) : epoch_id);
@@ -38,8 +38,7 @@ Domain domain_of(const crypto::KeyDirectory& keys, std::uint64_t epoch) {
   return domain;
 }
 
-// A server of release 0.3 takes every link for one of version 7. The tag of a later version differs
-// from the one that it computes, so it exchanges no envelope with the members of that epoch.
+// Stored envelopes carry this tag, which covers the version of an epoch that began above 7.
 std::uint64_t epoch_tag(const Domain& domain) {
   const Bytes& id = domain.epoch_id;
   if (id.empty()) return 0;

@@ -218,17 +218,10 @@ class Marks(CommandCase):
             self.assertIn("NOPERM", self.steward("backup", arguments, code=REFUSED))
 
 
-class AtVersion7(CommandCase):
-    keygen = ("--rules=7",)
+class WithTheGraph(CommandCase):
     top = ("accountability = true",)
 
-    def test_backups_work_and_new_commands_name_the_remedy(self):
-        for words in (("acl list",), ("acl set", "--user ann on"), ("acl delete", "--key app"),
-                      ("maxmemory", "--message-log 1MiB")):
-            self.assertIn("steward rules --raise", self.steward(*words, code=REFUSED))
-        (self.directory / "one.lua").write_text("return 1")
-        self.assertIn("steward rules --raise",
-                      self.steward("scripts", "--allow-file one.lua", code=REFUSED))
+    def test_backups_work(self):
         self.command("MSET", "a", 1, "b", 2)
         for arguments in ("--out copy", "--snapshot saved"):
             self.assertIn("2 keys", self.steward("backup", arguments))

@@ -228,10 +228,10 @@ class Loading(FileCase):
         self.steward("acl save", "saved.acl")
         self.assertIn("has no effect", self.steward("acl load", "saved.acl"))
 
-    def test_a_load_that_exceeds_one_update_is_refused(self):
+    def test_a_load_replaces_a_full_table_by_another(self):
         old, new = ("".join(f"user {start}{number:063} on\n" for number in range(10500)) for start in "ab")
         self.load(old)
-        self.assertIn("first delete some", self.load(new, code=REFUSED))
+        self.assertIn("with 21000 changes", self.load(new))
 
 
 class BesideRedis(FileCase):
@@ -334,25 +334,6 @@ class BesideRedis(FileCase):
         with self.redis() as redis:
             for login, ours, theirs in zip(logins, redis.pipeline(logins), self.peer.pipeline(logins)):
                 self.assertEqual(str(ours), str(theirs), login)
-
-
-class AtVersion8(FileCase):
-    keygen = ("--rules=8",)
-
-    def test_only_the_new_words_need_the_raise(self):
-        self.load("user old on")
-        self.load("user ann on >sesame ~* +get")
-        self.steward("acl save", "saved.acl")
-        self.steward("acl load", "saved.acl")
-        before = self.rules()
-        self.assertCountEqual(before["users"], ["ann", "default"])
-        for word in (f"#{DIGEST}", "+select|0"):
-            self.assertIn("steward rules --raise", self.load(f"user bob on {word}", code=REFUSED))
-        self.assertIn("steward rules --raise", self.steward("acl set", "--user ann +select|0", code=REFUSED))
-        self.assertEqual(self.rules(), before)
-        self.steward("rules", "--raise")
-        self.load(f"user bob on #{DIGEST} +select|0")
-        self.assertEqual(self.log_in("bob").command("SELECT", 0), b"OK")
 
 
 if __name__ == "__main__":

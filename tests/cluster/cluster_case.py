@@ -44,7 +44,6 @@ class ClusterCase(unittest.TestCase):
     topology = ()
     top = ()
     clients = ()  # more than there are by themselves
-    keygen = ()
 
     @classmethod
     def setUpClass(cls):
@@ -55,7 +54,7 @@ class ClusterCase(unittest.TestCase):
                                        cls.timeouts, cls.topology, cls.top)
         cls.addClassCleanup(cls.cluster.stop)
         cls.cluster.write_file()
-        cls.cluster.make_keys(*(f"--client={name}" for name in cls.clients), *cls.keygen)
+        cls.cluster.make_keys(*(f"--client={name}" for name in cls.clients))
         cls.start()
         wait_for("all servers are connected", cls.connected)
 

@@ -18,6 +18,7 @@ from cluster_case import PATIENCE_S, LoadedCase, wait_for
 from demolib.browser import DESKTOP, PHONE, Browser
 from demolib.dashboard import Dashboard
 from demolib.resp import ReplyError
+from wrong_file_test import WrongFileCase
 
 MARKUP = "<img/src=x/onerror=alert(1)>"
 
@@ -411,19 +412,8 @@ class OneSiteWithAGraph(DashboardCase):
         self.assertEqual(self.browser.errors(), [])
 
 
-class WrongClusterFile(DashboardCase):
+class WrongClusterFile(WrongFileCase, DashboardCase):
     """This is step 6 of "Getting started", under load."""
-
-    local = "pbft"
-    sites = 1
-    ordering = ("checkpoint_interval = 16",)
-
-    @classmethod
-    def start(cls):
-        wrong = cls.directory / "wrong.toml"
-        wrong.write_text("accountability = true\n" + cls.cluster.file.read_text())
-        cls.cluster.start({(0, 3): ["sh", "-c", 'shift 2; exec "$0" server "$@"'
-                                    f" --cluster '{wrong}'", cls.cluster.steward]})
 
     def test_the_server_stays_marked_and_then_stops_with_the_cause(self):
         self.see("#events", re.escape(self.cluster.label(0, 3)) + " has another cluster file")

@@ -132,7 +132,7 @@ class Installed(unittest.TestCase):
         gateway = self.start(*GATEWAY, "--http", f"{name}:{self.other_port}")
         wait_for("the cluster works", lambda: run(STEWARD, "status").returncode == OK)
         self.expect(run(STEWARD, "cluster", "move-server", "--site=home", "--server=4", "--address",
-                        f"{name}:{self.port}", "--allow-long-hosts"), OK, "release 0.3")
+                        f"{name}:{self.port}", "--allow-long-hosts"), OK)
         self.wait_for_logs(logs[4:5], f"({name})")
         self.wait_for_logs([gateway], "in epoch 1")
         wait_for("the cluster works", lambda: run(STEWARD, "status").returncode == OK)

@@ -59,9 +59,8 @@ class Faults(ImportCase):
         self.assert_same(source, self.target)
 
 
-class Version8WithAccountability(ImportCase):
+class WithAccountability(ImportCase):
     local = "pbft"
-    keygen = ("--rules=8",)
     top = ("accountability = true",)
 
     def test_all_types_arrive(self):
@@ -72,13 +71,6 @@ class Version8WithAccountability(ImportCase):
         for redis in source, self.target:
             self.assertEqual(redis.command("DEL", *(f"set{i + 1}" for i in range(5000))), 5000)
         self.assert_same(source, self.target)
-
-
-class Version7(ImportCase):
-    keygen = ("--rules=7",)
-
-    def test_the_error_names_the_raise(self):
-        self.assertIn("rules --raise", self.steward("import", self.start_redis().address, code=BAD_INPUT))
 
 
 if __name__ == "__main__":

@@ -178,15 +178,6 @@ class Init(unittest.TestCase):
             self.assertEqual("is compressed" in self.printed, is_on)
             self.assertEqual("no longer turns compression on" in remarks, value == "true")
 
-    def test_keys_of_an_older_version_are_refused_for_epoch_recovery(self):
-        example = Path(__file__).parents[2] / "examples" / "flat-paxos-3.toml"
-        done = subprocess.run([os.environ["STEWARD"], "keygen", "--cluster", example, "--rules=7",
-                               "--out", self.out], capture_output=True, text=True,
-                              timeout=PATIENCE_S)
-        self.assertIn("epoch recovery needs cluster version 8", done.stderr)
-        self.assertEqual(done.returncode, 3)
-        self.assertFalse(self.out.exists())
-
     def test_a_mistake_leaves_nothing_behind(self):
         for arguments, said in (([], "there is no site"), (["--site=a=b,c,d"], "four servers"),
                                 (["--site=a=b,c,d/e,f"], "three executors"),

@@ -106,18 +106,5 @@ class TrustedNodes(LeadCase):
         self.assert_refused(3, "is not an operator", "--server", "0.1", client="gateway-amsterdam")
 
 
-class Version8(LeadCase):
-    sites = 1
-    keygen = ("--rules", "8")
-
-    def test_the_lead_moves_only_after_the_raise(self):
-        self.assert_refused(3, "steward rules --raise", "--server", "0.1")
-        self.assertEqual(self.cluster.stop_server(0, 0), 0)
-        self.assertNotIn("did not take over", self.cluster.log(0, 0))
-        self.bring_back(0, 0)
-        self.cluster.rules("--raise")
-        self.check_move_and_handover(0)
-
-
 if __name__ == "__main__":
     unittest.main()

@@ -154,7 +154,7 @@ class Watching(ClusterCase):
         self.assertEqual(program.finish(), "exit 0")
 
 
-class ManyWatchesCase(ClusterCase):
+class ManyWatches(ClusterCase):
     sites = 1
     clients = ("app",)
 
@@ -169,7 +169,7 @@ class ManyWatchesCase(ClusterCase):
         self.ask(f"watch {arguments}", "watching")
         self.ask("keep", "kept")
 
-    def resume_one_of_two_under_load(self):
+    def test_one_resumes_beside_another(self):
         self.keep_watch("other:")
         self.ask("watch a:", "watching")
         self.ask("cancel", "cancelled")
@@ -182,16 +182,11 @@ class ManyWatchesCase(ClusterCase):
         self.gateway.command("SET", "other:1", "still")
         self.assertEqual(self.program.line(), "put other:1 still")
 
-
-class ManyWatches(ManyWatchesCase):
     def confirmed(self):
         return int(self.program.ask("confirmed"))
 
     def updates(self):
         return max(server.updates for server in self.cluster.status().values())
-
-    def test_one_resumes_beside_another(self):
-        self.resume_one_of_two_under_load()
 
     def test_new_and_resumed_ones_share_their_renewals(self):
         for number in range(40):
@@ -217,13 +212,6 @@ class ManyWatches(ManyWatchesCase):
         wait_for("the watch is confirmed again", lambda: self.confirmed() > paused)
 
 
-class ManyWatchesAtVersion8(ManyWatchesCase):
-    keygen = ("--rules=8",)
-
-    def test_one_resumes_beside_another(self):
-        self.resume_one_of_two_under_load()
-
-
 class StoppedCommands(ClusterCase):
     sites = 1
     clients = ("app",)
@@ -239,19 +227,6 @@ class StoppedCommands(ClusterCase):
         with self.redis() as redis:
             redis.pipeline([("SET", f"{number:01000}", "") for number in range(3000)])
         self.assertEqual(Program(self).ask(f"KEYS *{'?' * 900}77"), "30 elements")
-
-
-class AtVersion7(ClusterCase):
-    sites = 1
-    clients = ("app",)
-    keygen = ("--rules=7",)
-
-    def test_commands_work_and_a_watch_names_the_remedy(self):
-        program = Program(self)
-        self.assertRegex(program.ask("watch a:"), "^refused kBadInput .*steward rules --raise")
-        self.assertEqual(program.ask("SET a:1 one"), "OK")
-        with self.assertRaisesRegex(ClusterError, "steward rules --raise"):
-            self.cluster.run_as("operator", "events", "KEA")
 
 
 if __name__ == "__main__":

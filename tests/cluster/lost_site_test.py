@@ -82,26 +82,12 @@ class OldCopies(LostSiteCase):
         self.lose_boston(self.put_back)
 
 
-class BegunWithTheFirstRules(LostSiteCase):
-    """An empty site begins with these again."""
-
-    local = "paxos"
-    keygen = ("--rules=0",)
-
-    def test_the_writes_are_kept_once_they_are_raised(self):
-        self.cluster.rules("--raise")
-        wait_for("all sites vote", self.connected)
-        self.lose_boston(self.cluster.wipe_server)
-
-
-class RenewedUnderTheFirstRules(LostSiteCase):
+class Renewed(LostSiteCase):
     local = "pbft"
     crypto = ('scheme = "bls12-381"',)
-    keygen = ("--rules=0",)
 
     def test_it_signs_and_renews_again(self):
         self.cluster.refresh_keys(BOSTON)
-        self.cluster.rules("--raise")
         self.count(BOSTON)
         wait_for("all sites vote", self.connected)
         self.off(BOSTON)

@@ -1,9 +1,13 @@
 // `steward server` whose answers are lies. The service's state stays right; the results that a
 // server remembers for its clients do not, so its checkpoints differ from those of the others.
-// Only for tests; the product has no such switch.
+// With --hang-on it answers truthfully, but never finishes one update.
+// Only for tests; the product has no such switches.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <chrono>
 #include <memory>
+#include <string>
+#include <thread>
 #include <utility>
 
 #include "process/exit_code.h"
@@ -74,11 +78,17 @@ Bytes falsify(const Bytes& result) {
 
 class Liar final : public StateMachine, public BuiltInService {
  public:
-  explicit Liar(std::unique_ptr<StateMachine> honest) : honest_(std::move(honest)) {}
+  Liar(std::unique_ptr<StateMachine> honest, std::string hangs_on)
+      : honest_(std::move(honest)), hangs_on_(std::move(hangs_on)) {}
 
   void set_rules(std::uint32_t rules) override { honest_->set_rules(rules); }
-  Bytes apply(BytesView payload) override { return falsify(honest_->apply(payload)); }
-  Bytes query(BytesView payload) const override { return falsify(honest_->query(payload)); }
+  Bytes apply(BytesView payload) override {
+    while (!lies() && payload.find(hangs_on_) != BytesView::npos) {
+      std::this_thread::sleep_for(std::chrono::hours(1));
+    }
+    return told(honest_->apply(payload));
+  }
+  Bytes query(BytesView payload) const override { return told(honest_->query(payload)); }
   PageChanges collect() override { return honest_->collect(); }
   bool load(const std::map<PageKey, Bytes>& pages) override { return honest_->load(pages); }
   std::uint64_t size() const override { return honest_->size(); }
@@ -90,11 +100,16 @@ class Liar final : public StateMachine, public BuiltInService {
 
   // It announces messages that do not exist.
   std::uint64_t signal(wire::Signal which) const override {
-    return built_in_of(*honest_).signal(which) + (which == wire::Signal::kMessages ? 1000 : 0);
+    const bool is_false = lies() && which == wire::Signal::kMessages;
+    return built_in_of(*honest_).signal(which) + (is_false ? 1000 : 0);
   }
 
  private:
+  bool lies() const { return hangs_on_.empty(); }
+  Bytes told(const Bytes& result) const { return lies() ? falsify(result) : result; }
+
   std::unique_ptr<StateMachine> honest_;
+  const std::string hangs_on_;
 };
 
 }  // namespace
@@ -104,10 +119,13 @@ int main(int argc, char** argv) {
   using namespace steward;
   CLI::App app("A server that lies to its clients, for tests");
   process::ServerFlags flags;
+  flags.may_end_process = true;
   process::add_server_options(process::Verb(app), flags);
+  std::string hangs_on;
+  app.add_option("--hang-on", hangs_on, "Tell no lies, but hang in an update with this text");
   process::read_numbers_as_decimal(app);
   CLI11_PARSE(app, argc, argv);
-  return process::run_server(flags, [](std::unique_ptr<StateMachine> honest) {
-    return std::unique_ptr<StateMachine>(std::make_unique<Liar>(std::move(honest)));
+  return process::run_server(flags, [&hangs_on](std::unique_ptr<StateMachine> honest) {
+    return std::unique_ptr<StateMachine>(std::make_unique<Liar>(std::move(honest), hangs_on));
   });
 }

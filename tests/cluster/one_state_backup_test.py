@@ -62,15 +62,12 @@ class OneState(SnapshotCase):
         for word in expected:
             self.assertIn(word, commands)
 
-    def test_versions_6_and_7_and_a_restored_cluster_with_the_graph(self):
+    def test_a_cluster_with_the_graph_before_and_after_a_restore(self):
         graph = ("accountability = true",)
-        old = self.cluster("paxos", "single", 1, graph, keygen=("--rules=6",))
-        self.assert_refused(old, "cluster version 7")
+        old = self.cluster("paxos", "single", 1, graph)
         commands, has_warned = self.copy(old, "--key-by-key")
         self.assertIn(b"steward-backup-end keys=0 ", commands)
         self.assertTrue(has_warned)
-        old.stop()
-        old = self.cluster("paxos", "single", 1, graph, keygen=("--rules=7",))
         with self.redis(old) as redis:
             redis.command("SET", "key", "v" * 100_000, "PXAT", 4_000_000_000_000)
         self.assert_both_ways_agree(old, b"PXAT")

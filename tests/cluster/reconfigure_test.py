@@ -216,14 +216,12 @@ class MissedChanges(ChangingCase):
             self.assertEqual(redis.command("INCR", "count"), 3)
 
 
-class MissedRaise(ChangingCase):
+class MissedRemoval(ChangingCase):
     local = "paxos"
     sites = 1
-    keygen = ("--rules=6",)
 
     def test_a_removed_server_that_starts_empty_retires(self):
         cluster = self.cluster
-        cluster.rules("--raise")
         cluster.change("cluster replace-server", "--site=0", "--server=2", "--address",
                        new_address())
         wait_for("the removed server exits", cluster.retired)

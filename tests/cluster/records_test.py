@@ -1,4 +1,4 @@
-"""A state that was in memory moves to disk while clients write and scan; then that disk fails."""
+"""A server's records are damaged on disk, which shows only when a client reads them."""
 
 import unittest
 
@@ -8,21 +8,17 @@ VALUE = b"precious" * 250
 KEYS = {b"filled:%d" % number for number in range(12_000)}
 
 
-class MoveFromOlderRules(LoadedCase):
+class DamagedRecords(LoadedCase):
     local = "pbft"
     sites = 1
-    keygen = ("--rules=0",)
     ordering = ("checkpoint_interval = 16", "wide_checkpoint_interval = 16")
 
-    def move_during_a_scan(self, redis):
+    def scan_all(self, redis):
         cursor, seen = redis.command("SCAN", 0, "MATCH", "filled:*", "COUNT", 5000)
-        self.cluster.rules("--raise")
         while cursor != b"0":
             cursor, more = redis.command("SCAN", cursor, "MATCH", "filled:*", "COUNT", 500)
             seen += more
         self.assertCountEqual(seen, KEYS)
-        wait_for("all has moved", lambda: not any(one["unmoved_bytes"]
-                                                  for one in self.cluster.health()[1]["servers"]))
         return seen[-1]
 
     def damage(self, server, key):
@@ -30,12 +26,12 @@ class MoveFromOlderRules(LoadedCase):
         for file in self.cluster.data(0, server).glob("*.records"):
             file.write_bytes(file.read_bytes().replace(key + VALUE, key + VALUE.upper()))
 
-    def test_the_move_and_damage_that_shows_late(self):
+    def test_damage_that_shows_late(self):
         cluster = self.cluster
         redis = self.enterContext(self.redis())
         redis.pipeline([("SET", key, key + VALUE) for key in KEYS])
         self.write_at([0])
-        last = self.move_during_a_scan(redis)
+        last = self.scan_all(redis)
         self.progress(40)
         self.stop_writers()
         self.assertEqual({one.local_view for one in self.wait_equal().values()}, {0})

@@ -6,17 +6,16 @@ from cluster_case import ReplyError, wait_for
 from snapshot_test import LARGE, SnapshotCase
 
 REFUSED = 3  # the exit code
-VERSION_8 = ("--rules=8",)
 
 
 class RestoredRules(SnapshotCase):
-    def confined_cluster(self, keygen=()):
-        cluster = self.cluster("paxos", "single", 1, keygen=keygen)
+    def confined_cluster(self):
+        cluster = self.cluster("paxos", "single", 1)
         self.steward(cluster, "acl", "set", f"--key=gateway-{cluster.sites[0]}", "~*:*", "+@all")
         return cluster
 
-    def snapshot_of_locked_cluster(self, keygen=(), more=()):
-        cluster = self.confined_cluster(keygen)
+    def snapshot_of_locked_cluster(self, more=()):
+        cluster = self.confined_cluster()
         with self.redis(cluster) as redis:
             for key, value in ("shop:card", "private"), *more:
                 redis.command("SET", key, value)
@@ -57,8 +56,6 @@ class RestoredRules(SnapshotCase):
         self.steward(cluster, "acl", "delete", "--user=ann")
         self.assertIn("dropped, from the snapshot:\n  user ann", self.restore(cluster))
         self.assertNotIn("user ann", self.steward(cluster, "acl", "list"))
-        older = self.cluster("paxos", "single", 1, keygen=VERSION_8)
-        self.assertIn("this cluster an older one", self.restore(older, code=REFUSED))
 
     def test_a_gateway_of_another_name(self):
         old = self.cluster("paxos", "single", 1)
@@ -80,29 +77,19 @@ class RestoredRules(SnapshotCase):
                          "also kept.*\n  key gateway.*\n  user default.*\n.*dropped.*\n  user ann")
         self.assertIsInstance(self.card(cluster), ReplyError)
 
-    def test_version_8_lists_its_rules_to_an_operator_that_cannot_read(self):
-        cluster = self.cluster("paxos", "single", 1, keygen=VERSION_8)
+    def test_an_operator_that_cannot_read_is_told_the_rules(self):
+        cluster = self.cluster("paxos", "single", 1)
         self.card(cluster, *(("SET", key, LARGE[key]) for key in list(LARGE)[:3]))
         self.steward(cluster, "backup", "--snapshot", self.snapshot)
         self.card(cluster, ("FLUSHALL",))
         self.steward(cluster, "acl", "set", "--key=operator", "%W~*", "+@all")
-        self.assertIn("acl delete", self.restore(cluster, "--acl=snapshot", code=REFUSED))
         self.assertIn("kept, from the cluster:\n  key operator %W~*", self.restore(cluster))
 
-    def test_version_8_and_a_raise_during_the_restore(self):
-        self.snapshot_of_locked_cluster(VERSION_8, LARGE.items()).stop()
-        unedited = self.cluster("paxos", "single", 1, keygen=VERSION_8)
-        self.assertIn("rules --raise", self.restore(unedited, "--acl=cluster", code=REFUSED))
-        self.interrupt_restore(unedited)
-        self.assertRegex(self.restore(unedited), "(?s)continuing.*kept, from the snapshot")
-        self.assert_locked(unedited)
-        unedited.stop()
-
-        new = self.confined_cluster(VERSION_8)
+    def test_an_interrupted_restore_may_continue_with_another_choice(self):
+        self.snapshot_of_locked_cluster(LARGE.items()).stop()
+        new = self.confined_cluster()
         self.interrupt_restore(new, "--acl=cluster")
         self.assertRegex(self.restore(new, code=REFUSED), "--acl snapshot.*--cancel")
-        self.assertIn("rules --raise", self.restore(new, "--acl=snapshot", code=REFUSED))
-        self.steward(new, "rules", "--raise")
         self.assertIn("continuing", self.restore(new, "--acl=snapshot"))
         self.assert_locked(new)
 

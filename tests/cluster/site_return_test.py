@@ -1,4 +1,4 @@
-"""Readmission and replacement of a site in other compositions and cluster versions."""
+"""Readmission and replacement of a site in other compositions."""
 
 import shutil
 import unittest
@@ -9,19 +9,17 @@ from cluster_case import wait_for
 from site_loss_case import AMSTERDAM, BOSTON, CHENNAI, SiteLossCase
 
 
-class Version7(SiteLossCase):
+class AutomaticRecovery(SiteLossCase):
     local = "single+pbft+single"
-    keygen = ("--rules=7",)
+    top = ('recovery = "automatic"',)
 
     def test_a_site_loses_two_of_four_disks_and_the_cluster_then_chooses_the_mode(self):
         cluster = self.cluster
         self.assertEqual(self.count(BOSTON, 5), 5)
-        self.assertIn("--raise", cluster.ask("cluster set", "recovery=epoch", code=3)["error"])
         self.lose_disks(BOSTON, 2)
         self.start_site(BOSTON)
         self.run_printed_command()
 
-        cluster.rules("--raise")
         for old, new in ("automatic", "epoch"), ("epoch", "automatic"):
             self.assertEqual(cluster.ask("cluster set", f"recovery={new}")["difference"],
                              [f"~ recovery: {old} -> {new}"])

@@ -54,13 +54,13 @@ class SnapshotCase(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.directory, ignore_errors=True)
         self.snapshot = self.directory / "snapshot"
 
-    def cluster(self, wide, local, sites, top=(), keygen=(), program=()):
+    def cluster(self, wide, local, sites, top=(), program=()):
         """With `program`, which is another service, it has no gateways."""
         cluster = Cluster(STEWARD, tempfile.mkdtemp(dir=self.directory), wide, local, sites,
                           shaped=False, ordering=("checkpoint_interval = 16",), top=top)
         self.addCleanup(cluster.stop)
         cluster.write_file()
-        cluster.make_keys("--client=user", *keygen)
+        cluster.make_keys("--client=user")
         if program:
             for site, server in cluster.live_servers():
                 cluster.start_server(site, server, program)
@@ -364,20 +364,6 @@ class Refusing(SnapshotCase):
             redis.command("SET", "own", "write")
         self.assertIn("already executed", self.steward(used, "restore", self.snapshot, code=3))
         self.assertIn("no complete snapshot", self.steward(used, "restore", self.directory, code=1))
-
-        older = self.cluster("paxos", "single", 1, keygen=("--rules=6",))
-        self.assertIn("too old", self.steward(older, "restore", self.snapshot, code=3))
-        self.assertIn("rules --raise",
-                      self.steward(older, "backup", "--snapshot", self.directory / "old", code=3))
-        self.assertEqual(list(self.directory.glob("old*")), [])
-
-    def test_a_cluster_of_version_7_takes_no_newer_snapshot(self):
-        self.small_snapshot(self.cluster("paxos", "single", 1))
-        older = self.cluster("paxos", "single", 1, keygen=("--rules=7",))
-        self.assertIn("rules --raise", self.steward(older, "restore", self.snapshot, code=3))
-        self.assertNotIn("a restore begins", older.log(0, 0))
-        self.steward(older, "rules", "--raise")
-        self.assertIn("is restored", self.steward(older, "restore", self.snapshot))
 
     def test_an_archive_tells_a_restored_graph_from_one_of_the_same_epoch(self):
         old = self.cluster("paxos", "single", 1)

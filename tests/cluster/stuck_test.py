@@ -1,5 +1,6 @@
 """An update that does not end: servers say so and stop, and the manual's recipe saves the data."""
 
+import os
 import re
 import subprocess
 import unittest
@@ -8,17 +9,17 @@ from cluster_case import PATIENCE_S, Cluster, ClusterCase, Redis, wait_for
 from demolib.cluster import free_ports
 from monitored_case import fetch
 
-# Cluster version 7 charges one instruction for each #t, which walks the whole array here.
-ENDLESS = """local n, t = 262144, {}
-for k = 1, 13 do t[(n + 1) * 2 ^ k] = true end
-for i = 1, n + 1 do t[i] = true end
-while true do local x = #t + #t + #t + #t end"""
+ENDLESS = "an endless update"
+HANGING = [os.environ["LYING_SERVER"], "--hang-on", ENDLESS]
 WRITES = 20
 
 
 class Stuck(ClusterCase):
     sites = 1
-    keygen = ("--rules=7",)
+
+    @classmethod
+    def start(cls):
+        cls.cluster.start({server: HANGING for server in cls.cluster.live_servers()})
 
     def holders(self):
         return [(0, server) for server in range(self.cluster.servers_at(0))
@@ -27,7 +28,7 @@ class Stuck(ClusterCase):
     def start_holders(self, *more):
         """Returns the HTTP port of the last one."""
         for holder, port in zip(self.holders(), free_ports(len(self.holders()))):
-            self.cluster.start_server(*holder, more=("--http", str(port), *more))
+            self.cluster.start_server(*holder, HANGING, more=("--http", str(port), *more))
         return port
 
     def expect_stuck_and_stop(self, times):
@@ -55,16 +56,15 @@ class Stuck(ClusterCase):
         wait_for("the new gateway listens", lambda: self.listens(port))
         return Redis("127.0.0.1", port, timeout_s=PATIENCE_S)
 
-    def test_the_data_outlasts_an_endless_script(self):
+    def test_the_data_outlasts_an_endless_update(self):
         cluster = self.cluster
-        cluster.scripts("--allow", "all")
         wait_for("the gateway listens", lambda: self.listens(cluster.gateway_ports[0]))
         with Redis("127.0.0.1", cluster.gateway_ports[0], timeout_s=0.5) as impatient:
             with self.redis() as redis:
                 for _ in range(WRITES):
                     redis.command("INCR", "count")
             with self.assertRaises(OSError):
-                impatient.command("EVAL", ENDLESS, "0")
+                impatient.command("SET", "key", ENDLESS)
         self.expect_stuck_and_stop(1)
 
         port = self.start_holders()

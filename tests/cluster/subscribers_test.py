@@ -115,30 +115,5 @@ class ByzantineServer(MessageCase):
         wait_for("the gateway notices the wrong answers", lambda: self.wrong_answers() > before)
 
 
-class ClusterVersion7(MessageCase):
-    sites = 1
-    keygen = ("--rules=7",)
-
-    def test_errors_name_the_raise_after_which_the_same_connections_work(self):
-        cluster, remedy = self.cluster, "steward rules --raise"
-        publisher, subscriber = self.connect(), self.connect()
-        for redis, command in ((subscriber, "SUBSCRIBE news"), (subscriber, "PSUBSCRIBE *"),
-                               (publisher, "PUBLISH news early"), (publisher, "PUBSUB NUMPAT"),
-                               (publisher, "CONFIG SET notify-keyspace-events KEA")):
-            with self.subTest(command):
-                self.expect_refusal(redis, command, remedy)
-                self.assertEqual(redis.command("SET", "key", "value"), b"OK")
-        self.assertRaisesRegex(ClusterError, remedy, cluster.set_rule, "--user", "ann", "on")
-        self.assertRaisesRegex(ClusterError, remedy, cluster.maxmemory, "--message-log", "1MiB")
-        self.expect_refusal(publisher, "AUTH ann first", "^WRONGPASS")
-
-        cluster.rules("--raise")
-        self.subscribe(subscriber, "news")
-        self.assertEqual(publisher.command("PUBLISH", "news", "raised"), 1)
-        self.expect_message(subscriber, "news", "raised")
-        cluster.set_rule("--user", "ann", "on >first ~ann:* +@all")
-        self.expect_refusal(self.login(0, "ann", "first"), "GET key")
-
-
 if __name__ == "__main__":
     unittest.main()

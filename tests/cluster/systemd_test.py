@@ -27,9 +27,10 @@ class UnitCase(ClusterCase):
         self.addCleanup(unit.stop)
         return unit
 
-    def server(self, number, *more, data=None, **variables):
+    def server(self, number, *more, data=None, program=None, **variables):
         cluster = self.cluster
-        return self.unit(cluster.steward, "server", "--cluster", cluster.file, "--site=0",
+        program = program or (cluster.steward, "server")
+        return self.unit(*program, "--cluster", cluster.file, "--site=0",
                          f"--server={number}", "--keys", cluster.folder(f"server-0-{number}"),
                          "--data", data or cluster.data(0, number), *more, **variables)
 

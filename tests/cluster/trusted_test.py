@@ -49,7 +49,6 @@ class TrustedCase(LoadedCase):
 
 class OneSite(TrustedCase):
     top = ("accountability = true",)
-    keygen = ("--rules=6",)
 
     def test_each_role_refuses_the_other_program(self):
         options = ("--site", "0", "--data", self.directory / "unused", "--server")
@@ -62,7 +61,6 @@ class OneSite(TrustedCase):
     def test_the_commands_of_an_operator(self):
         cluster = self.cluster
         self.assertIn("executor 0.5: its identity is right", self.steward("keys", "verify", cluster.keys))
-        self.assertIn("the cluster follows rules", cluster.rules("--raise"))
         self.assertIn("maxmemory is 1048576", cluster.maxmemory("1MiB"))
         self.assertIn("nobody waits for an executor",
                       self.steward("gone", "--site", "0", "--server", "3", code=3))

@@ -8,8 +8,9 @@ from cluster_case import ClusterCase, wait_for
 WRONG = (0, 3)
 
 
-class WrongFileUnderSteward(ClusterCase):
-    wide = "steward"
+class WrongFileCase(ClusterCase):
+    """The server WRONG starts with a cluster file that turns accountability on."""
+
     local = "pbft"
     sites = 1
     ordering = ("checkpoint_interval = 16",)
@@ -20,6 +21,10 @@ class WrongFileUnderSteward(ClusterCase):
         wrong.write_text("accountability = true\n" + cls.cluster.file.read_text())
         cls.cluster.start({WRONG: ["sh", "-c", 'shift 2; exec "$0" server "$@"'
                                    f" --cluster '{wrong}'", cls.cluster.steward]})
+
+
+class WrongFileUnderSteward(WrongFileCase):
+    wide = "steward"
 
     def test_the_server_stops_with_the_cause_and_returns_with_the_right_file(self):
         server = self.cluster.expect_end_of_server(*WRONG)

@@ -16,7 +16,9 @@ namespace {
 struct ObservedBackend final : connect::Backend {
   explicit ObservedBackend(connect::Backend& backend) : inner(backend) {}
 
+  // It executes no part of a pack, so the gateway sends each part alone, and it can be counted.
   void submit(Bytes payload, bool packed, Callback done) override {
+    if (packed) return inner.submit({}, packed, std::move(done));
     kv::Request request;
     request.ParseFromString(payload);
     if (request.has_messages()) {
@@ -44,10 +46,11 @@ struct ObservedBackend final : connect::Backend {
     });
   }
   void submit_without_deadline(Bytes payload, bool packed, Callback done) override {
-    ++without_deadline;
+    if (!packed) ++without_deadline;
     submit(std::move(payload), packed, std::move(done));
   }
   void query(Bytes payload, bool packed, Sequence least, Callback done) override {
+    if (packed) return inner.query({}, packed, least, std::move(done));
     kv::Request request;
     request.ParseFromString(payload);
     const bool is_of_pop = request.login() == kv::key_only_login();
@@ -68,7 +71,6 @@ struct ObservedBackend final : connect::Backend {
   void await_signal(wire::SignalWait wait, Callback done) override {
     inner.await_signal(wait, std::move(done));
   }
-  bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 

@@ -26,7 +26,6 @@ struct SlowFirstRead final : connect::Backend {
   void await_signal(wire::SignalWait wait, Callback done) override {
     inner.await_signal(wait, std::move(done));
   }
-  bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 

@@ -275,16 +275,5 @@ TEST_F(LaterCommands, WhatRedisHasAndStewardLacksIsNamedAsUnsupported) {
             "-ERR unknown command 'XADD': Steward does not support it\r\n");
 }
 
-TEST_F(LaterCommands, AClusterOfAnOlderVersionSaysHowToRaiseIt) {
-  kv::KvStore store = kv::new_store(Rules::first_with(Feature::kExposure));
-  LocalConnection connection(store);
-  for (const char* line : {"SET a b EX 5\r\n", "UNLINK a\r\n", "TTL a\r\n", "WATCH a\r\n",
-                           "PUBLISH a b\r\n", "CONFIG SET notify-keyspace-events KEA\r\n"}) {
-    EXPECT_PRED_FORMAT2(testing::IsSubstring, "steward rules --raise", connection.exchange(line));
-  }
-  EXPECT_EQ(connection.exchange("MULTI\r\nSET a b\r\nEXEC\r\n"), "+OK\r\n+QUEUED\r\n*-1\r\n");
-  EXPECT_EQ(connection.exchange("SET a b NOPE\r\n"), "-ERR syntax error\r\n");
-}
-
 }  // namespace
 }  // namespace steward::test

@@ -13,6 +13,7 @@
 #include "gateway/socket/access.h"
 #include "gateway/testing/idle_host.h"
 #include "service/store/kv_store.h"
+#include "service/testing/each_part.h"
 #include "service/testing/new_store.h"
 
 namespace steward::test {
@@ -70,18 +71,21 @@ class LocalBackend final : public connect::Backend {
  public:
   explicit LocalBackend(boost::asio::io_context& context) : context_(context) {}
 
-  void submit(Bytes payload, bool /*packed*/, Callback done) override {
-    answer_through(updates_, {++sequence_, store_.apply(payload)}, std::move(done));
+  void submit(Bytes payload, bool packed, Callback done) override {
+    const auto apply = [this](BytesView part) { return store_.apply(part); };
+    answer_through(updates_, {++sequence_, kv::execute_each_part(payload, packed, apply)},
+                   std::move(done));
     signal();
   }
-  void query(Bytes payload, bool /*packed*/, Sequence /*min_sequence*/, Callback done) override {
-    answer_through(queries_, {sequence_, store_.query(payload)}, std::move(done));
+  void query(Bytes payload, bool packed, Sequence /*min_sequence*/, Callback done) override {
+    const auto read = [this](BytesView part) { return store_.query(part); };
+    answer_through(queries_, {sequence_, kv::execute_each_part(payload, packed, read)},
+                   std::move(done));
   }
   void await_signal(wire::SignalWait wait, Callback done) override {
     waits_.emplace_back(wait, std::move(done));
     signal();
   }
-  bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override {
     return {{"sequence", std::to_string(sequence_)}};

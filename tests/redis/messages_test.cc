@@ -330,10 +330,5 @@ TEST_F(Messages, AGatewayThatStopsWithdrawsItsSubscriptions) {
   EXPECT_EQ(LocalConnection(backend_.store()).exchange("PUBLISH a 1\n"), ":0\r\n");
 }
 
-TEST_F(Messages, AClusterOfVersion7SaysHowToRaiseIt) {
-  on_gateway_thread([this] { backend_.store().set_rules(7); });
-  EXPECT_TRUE(has(client().say("SUBSCRIBE a b\nPING"), "`steward rules --raise`\r\n+PONG"));
-}
-
 }  // namespace
 }  // namespace steward::test

@@ -1,7 +1,8 @@
 """Checks the simulator against real processes: three sites of four servers on this machine.
 
 The costs of this machine come from another cluster, one site with one writer, so the comparison is a
-prediction."""
+prediction. Each site has one writer, because a gateway puts concurrent writes under one signature,
+and simulated clients do not."""
 
 import concurrent.futures
 import os
@@ -20,10 +21,6 @@ HEAD = ["protocol", "writers", "real updates/s", "simulated", "ratio", "real lat
 WRITER = peers.Load("writes", 1)
 SECONDS = 8
 SITES = 3
-CROWDS = (32, 256)  # writers at each site; the second number saturates a small machine
-# A gateway puts concurrent writes under one signature, and simulated clients do not. Under load, the
-# real cluster therefore runs the last version without that.
-WITHOUT_PACKS = ("--rules", "4")
 
 
 def sync_time_us(directory: str) -> int:
@@ -49,26 +46,20 @@ def machine_options(program: Path, driver: Path, runner: Runner) -> tuple[str, .
     return f"--cores={os.cpu_count()}", f"--sync={sync_us}us", f"--cost=send={send_us}us"
 
 
-def real_rates(program: Path, driver: Path, wide: str, writers: tuple[int, ...],
-               keygen: tuple[str, ...]) -> dict[int, float]:
-    """The rate of all sites together, for each number of writers at a site."""
+def real_rate(program: Path, driver: Path, wide: str) -> float:
+    """The rate of all sites together."""
     with tempfile.TemporaryDirectory(prefix="steward-model-") as directory, ExitStack() as stack:
         cluster = Cluster(program, directory, wide, "pbft", sites=SITES)
         stack.callback(cluster.stop)
         cluster.write_file()
-        cluster.make_keys(*keygen)
+        cluster.make_keys()
         cluster.start()
         stores = [peers.Store("Steward", "redis",
                               peers.wait_for_port("Steward", [port], peers.takes_writes), [])
                   for port in cluster.gateway_ports]
-
-        def rate(load: peers.Load) -> float:
-            with concurrent.futures.ThreadPoolExecutor(len(stores)) as pool:
-                runs = pool.map(lambda store: peers.run(driver, store, load, SECONDS), stores)
-                return sum(run.rate for run in runs)
-
-        rates = {count: rate(peers.Load("writes", count)) for count in writers}
-    return rates
+        with concurrent.futures.ThreadPoolExecutor(len(stores)) as pool:
+            runs = list(pool.map(lambda store: peers.run(driver, store, WRITER, SECONDS), stores))
+    return sum(run.rate for run in runs)
 
 
 def compare(program: Path, driver: Path, runner: Runner) -> tuple[str, list[list[str]]]:
@@ -76,13 +67,10 @@ def compare(program: Path, driver: Path, runner: Runner) -> tuple[str, list[list
     options = machine_options(program, driver, runner)
     rows = []
     for name, wide in (("Paxos over PBFT", "paxos"), ("Steward", "steward")):
-        rates = real_rates(program, driver, wide, (1,), ())
-        rates |= real_rates(program, driver, wide, CROWDS, WITHOUT_PACKS)
-        for writers, real in rates.items():
-            clients = SITES * writers
-            simulated = runner.run(Point(wide, "pbft", sites=SITES, servers=4, testbed="pairs",
-                                         clients=clients, duration_s=SECONDS / 2, options=options))
-            rate = RATE.of(simulated)
-            rows.append([name, str(clients), f"{real:.1f}", f"{rate:.1f}", f"{rate / real:.2f}",
-                         f"{clients / real * 1e3:.0f} ms", f"{LATENCY.of(simulated):.0f} ms"])
+        real = real_rate(program, driver, wide)
+        simulated = runner.run(Point(wide, "pbft", sites=SITES, servers=4, testbed="pairs",
+                                     clients=SITES, duration_s=SECONDS / 2, options=options))
+        rate = RATE.of(simulated)
+        rows.append([name, str(SITES), f"{real:.1f}", f"{rate:.1f}", f"{rate / real:.2f}",
+                     f"{SITES / real * 1e3:.0f} ms", f"{LATENCY.of(simulated):.0f} ms"])
     return " ".join(options), rows

@@ -87,31 +87,16 @@ struct AclFlags {
   bool dry_run = false;
 };
 
-// The errors of cluster version 8 are frozen, so they cannot say that a later one has the word.
-Error explain_refused_rules(const kv::RulesOrder& order, const Error& error) {
-  const Status older = kv::RuleTable().follow(order, Rules::first_with(Feature::kPermissions));
-  const bool needs_raise = !older && error.message.ends_with(older.error().message) &&
-                           kv::RuleTable().follow(order, Rules::newest()).ok();
-  if (!needs_raise) return error;
-  return bad_input(
-      "no rule has changed, because Redis' password hashes and words such as +select|0 need "
-      "cluster version 9: see `steward rules --raise`");
-}
-
 // Returns the rules after the order.
 Result<kv::RuleSet> submit_rules_order(const AclFlags& flags, const kv::RulesOrder& order) {
   if (Status allowed = check_operator(flags.client.connection); !allowed) return allowed.error();
   kv::Request request;
   request.set_rules_order(order.SerializeAsString());
   const auto response = submit_store_order(flags.client, request);
-  if (!response) return explain_refused_rules(order, response.error());
-  if (!response->has_rules()) {
-    return bad_input("permissions need cluster version 8: see `steward rules --raise`");
-  }
+  if (!response) return response.error();
   kv::RuleSet rules;
-  if (!rules.ParseFromString(response->rules())) {
-    return bad_input("the servers' answer makes no sense");
-  }
+  if (!response->has_rules() || !rules.ParseFromString(response->rules()))
+    return unanswered_order();
   return rules;
 }
 

@@ -95,9 +95,8 @@ Status check_room_in_update(const kv::RulesOrder& order) {
   constexpr std::size_t kEnvelopeBytes = 16 << 10;
   if (order.ByteSizeLong() + kEnvelopeBytes <= limits::kMaxUpdateBytes) return {};
   return bad_input(
-      "no rule has changed, because the file's rules and the names of the users to delete exceed "
-      "one update of 2 MiB: first delete some of those users, for example by loading a shortened "
-      "file of `steward acl save`");
+      "no rule has changed, because the file's rules exceed one update of 2 MiB: load fewer, and "
+      "add the others with `steward acl set`");
 }
 
 }  // namespace
@@ -107,7 +106,6 @@ Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet be
   if (Status fits = check_room_for_hashes(file); !fits) return fits.error();
   before.clear_own();  // It repeats the rule of the operator's key.
   const kv::RuleTable old(before);
-  kv::RuleTable::ByName omitted = old.users();
   LoadOrder load;
   load.order.set_replaces_users(true);
   const auto hashes_of_lines = hash_passwords(file, old, receipts);
@@ -118,14 +116,9 @@ Result<LoadOrder> prepare_load(const std::vector<FileRule>& file, kv::RuleSet be
     const Hashes& hashes = hashes_of_lines[done].value();
     if (!hashes) return hashes.error();
     for (const Bytes& hash : *hashes) edit.add_words("#" + hash);
-    omitted.erase(line.name);
     if (opens_default_user(line) && !old.users().contains(line.name)) {
       add_user_deletion(load.order, line.name);
     }
-  }
-  // Cluster version 8 deletes only the users that the order names.
-  for (const auto& [name, rule] : omitted) {
-    if (name != kv::kDefaultUser) add_user_deletion(load.order, name);
   }
   kv::RuleTable next = old;
   if (Status fits = next.follow(load.order, Rules::newest()); !fits) return fits.error();

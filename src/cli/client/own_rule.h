@@ -17,7 +17,7 @@ class OwnRule {
  public:
   using Query = std::function<Result<Bytes>(const Bytes& payload)>;
 
-  // In a cluster whose version has no permissions, no key has a rule.
+  // In a stored state whose version has no permissions, no key has a rule.
   static Result<OwnRule> ask(const Query& query, bool accountability);
   // The cluster may run another service, so this takes any failure to mean that there is no rule.
   static OwnRule ask_any_service(SiteClient& client, bool accountability);

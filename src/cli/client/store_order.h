@@ -10,4 +10,11 @@ namespace steward::cli {
 // A question is ordered too, so that it shows what was set at another site a moment ago.
 Result<kv::Response> submit_store_order(const SiteClientOptions& options, kv::Request request);
 
+// The error for an answer that lacks what the request has asked for.
+inline Error unanswered_order() {
+  return bad_input(
+      "the servers' answer makes no sense: this command needs a cluster that runs the built-in "
+      "key-value store");
+}
+
 }  // namespace steward::cli

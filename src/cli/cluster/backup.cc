@@ -23,7 +23,6 @@
 #include "cli/snapshot/fetched_store.h"
 #include "cli/snapshot/site_choice.h"
 #include "cli/snapshot/snapshot.h"
-#include "common/features.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "service/access/rule_table.h"
@@ -52,17 +51,6 @@ class Backup {
     const auto response = ask_one(request, ordered);
     if (!response) return response.error();
     return response->values(0).integer();
-  }
-
-  // It asks for a command that came with the same cluster version, because servers of every release
-  // answer that, even if they cannot order.
-  Result<bool> has_snapshots() {
-    static_assert(Rules::first_with(Feature::kExpiry).is(Rules::first_with(Feature::kRestore)));
-    kv::Request request;
-    add_command(request, {"PEXPIRETIME", ""});
-    const auto response = ask(request, false);
-    if (!response) return response.error();
-    return !response->values(0).error().starts_with("ERR unknown command");
   }
 
   // How many keys were written.
@@ -252,11 +240,6 @@ class ClusterBackup {
     if (!check_operator(flags_.client.connection)) {
       return no_single_moment("needs an operator's key", "name one with --client");
     }
-    const auto has_snapshots = backup_.has_snapshots();
-    if (!has_snapshots) return has_snapshots.error();
-    if (!*has_snapshots) {
-      return no_single_moment("needs cluster version 7", "run `steward rules --raise`");
-    }
     const auto folder = folder_for_state(flags_);
     if (!folder) {
       return no_single_moment("needs a temporary file",
@@ -372,10 +355,10 @@ constexpr const char* kBackupHelp =
     "have every write that was acknowledged before the start. Otherwise the command\n"
     "fails, unless you ask for less with --allow-stale, --key-by-key or --data. If a\n"
     "site orders nothing for 20 s, it tries the other sites.\n"
-    "One moment needs an operator's key and cluster version 7. For Redis commands, the\n"
-    "command first fetches one state into a temporary file beside FILE, or without\n"
-    "--out in $TMPDIR or /var/tmp. If the client's key has a rule (`steward acl`),\n"
-    "that must let it read all keys. Only a snapshot includes the rules.";
+    "One moment needs an operator's key. For Redis commands, the command first fetches\n"
+    "one state into a temporary file beside FILE, or without --out in $TMPDIR or\n"
+    "/var/tmp. If the client's key has a rule (`steward acl`), that must let it read\n"
+    "all keys. Only a snapshot includes the rules.";
 
 }  // namespace
 

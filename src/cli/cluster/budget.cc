@@ -36,10 +36,7 @@ int run_budget(const BudgetFlags& flags) {
   request.set_work_factor(*wanted);
   const auto response = submit_store_order(flags.client, request);
   if (!response) return process::report(response.error());
-  if (response->values().empty()) {
-    return process::report(bad_input(
-        "the budgets of work are fixed below cluster version 9: see `steward rules --raise`"));
-  }
+  if (response->values().empty()) return process::report(unanswered_order());
   fmt::print("The factor of the budgets of work is {}. The default is 1, and the ceiling is {}.\n",
              response->values(0).integer(), kv::kMaxWorkFactor);
   return process::kExitOk;

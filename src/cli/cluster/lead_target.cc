@@ -10,7 +10,6 @@
 #include "cli/status/health.h"
 #include "cli/status/reach.h"
 #include "cli/status/slowness.h"
-#include "common/features.h"
 #include "wire/site_silence.h"
 
 namespace steward::cli {
@@ -122,14 +121,7 @@ Status check_can_lead(const epochs::Epoch& epoch, const Statuses& statuses,
     return bad_input(refusal + "it is an executor; choose one of the site's trusted nodes");
   }
   if (statuses.empty()) return Error{ErrorCode::kUnavailable, "no server answers"};
-  const Rules rules(
-      static_cast<std::uint32_t>(reached(epoch.config, statuses, &wire::StatusReply::rules)));
-  if (!rules.has(Feature::kMovableLead)) {
-    return bad_input(
-        fmt::format("moving the lead needs cluster version {}, but this cluster has version {}: "
-                    "upgrade all servers, and run `steward rules --raise`",
-                    Rules::first_with(Feature::kMovableLead).number(), rules.number()));
-  }
+  if (Status upgraded = check_upgraded(epoch, statuses); !upgraded) return upgraded;
   const auto obstacle = target.server
                             ? obstacle_of_server(epoch, statuses, {target.site, *target.server})
                             : obstacle_of_site(epoch, statuses, target.site);

@@ -88,9 +88,13 @@ TEST_F(LeadTargets, EachObstacleOfASiteIsNamed) {
   EXPECT_TRUE(is_refused({1}, "none of its servers answers"));
 }
 
-TEST_F(LeadTargets, Version8IsToldToRaise) {
+TEST_F(LeadTargets, TheLeadStaysUntilTheUpgradeIsFinished) {
+  const epochs::Epoch epoch = begun_at_version(8, epoch_of(config_));
+  EXPECT_TRUE(check_can_lead(epoch, statuses_, {1}));
   for (auto& [id, status] : statuses_) status.set_rules(8);
-  EXPECT_TRUE(is_refused({1}, "steward rules --raise"));
+  const Status refused = check_can_lead(epoch, statuses_, {1});
+  ASSERT_FALSE(refused);
+  EXPECT_TRUE(refused.error().message.starts_with("the upgrade to cluster version"));
 }
 
 }  // namespace

@@ -41,8 +41,7 @@ int run_message_log(const MaxmemoryFlags& flags) {
   if (!response) return process::report(response.error());
   kv::MessagesResponse answer;
   if (!response->has_messages() || !answer.ParseFromString(response->messages())) {
-    return process::report(
-        bad_input("the message log needs cluster version 8: see `steward rules --raise`"));
+    return process::report(unanswered_order());
   }
   fmt::print("The message log holds up to {}.\n", config::format_size(answer.log_bytes()));
   return process::kExitOk;
@@ -63,10 +62,7 @@ int run(const MaxmemoryFlags& flags) {
   }
   const auto response = submit_store_order(flags.client, request);
   if (!response) return process::report(response.error());
-  if (!response->has_memory()) {
-    return process::report(
-        bad_input("the cluster's rules know no maxmemory: see `steward rules --raise`"));
-  }
+  if (!response->has_memory()) return process::report(unanswered_order());
   const MemoryFigures memory{response->memory().used(), response->memory().limit()};
   fmt::print("{}", describe_stored(memory));
   for (const Problem& problem : find_full_store(memory)) fmt::print("! {}\n", problem.text);

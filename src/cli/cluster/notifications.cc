@@ -9,7 +9,6 @@
 #include "cli/commands.h"
 #include "process/exit_code.h"
 #include "service/messages/keyspace_events.h"
-#include "service/messages/messages.pb.h"
 #include "service/request/kv.pb.h"
 
 namespace steward::cli {
@@ -20,18 +19,12 @@ struct NotificationsFlags {
   std::string events;
 };
 
-// The answer to a question about the message log also shows whether the cluster has one.
 Result<std::string> ask_keyspace_events(const SiteClientOptions& client) {
-  kv::MessagesRequest question;
-  question.set_log_bytes(0);
   kv::Request request;
-  request.set_messages(question.SerializeAsString());
   request.set_wants_memory(true);
   const auto response = submit_store_order(client, request);
   if (!response) return response.error();
-  if (!response->has_messages()) {
-    return bad_input("keyspace notifications need cluster version 8: see `steward rules --raise`");
-  }
+  if (!response->has_memory()) return unanswered_order();
   return response->keyspace_events();
 }
 
@@ -42,12 +35,13 @@ Result<std::string> set_keyspace_events(const SiteClientOptions& client, const s
         "'{}' is not a list of events: use letters of 'KEAg$lshzxetdn', such as KEA, or 'off'",
         text));
   }
-  if (const auto before = ask_keyspace_events(client); !before) return before.error();
   kv::Request request;
   kv::Command& command = *request.add_commands();
   command.add_args(std::string(kv::kNotifyCommand));
   command.add_args(events->letters());
-  if (const auto response = submit_store_order(client, request); !response) return response.error();
+  const auto response = submit_store_order(client, request);
+  if (!response) return response.error();
+  if (response->values().empty()) return unanswered_order();
   return events->letters();
 }
 

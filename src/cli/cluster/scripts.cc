@@ -56,16 +56,6 @@ Status add_script_files(const std::vector<std::string>& paths, kv::ScriptOrder& 
   return {};
 }
 
-// The errors of older cluster versions are frozen, so they cannot say that a later one has pins.
-Error explain_refused_scripts(const ScriptsFlags& flags, const Error& error) {
-  if (flags.allow_files.empty() || error.message.find("a digest has 40") == std::string::npos) {
-    return error;
-  }
-  return bad_input(
-      "nothing has changed, because --allow-file needs cluster version 10: see `steward rules "
-      "--raise`");
-}
-
 void print_listed_script(const kv::ListedScript& listed) {
   if (!listed.pin) return fmt::print("  {}\n", listed.digest);
   fmt::print("  {}  {}\n", listed.digest,
@@ -90,11 +80,8 @@ int run_scripts(const ScriptsFlags& flags) {
   kv::Request request;
   request.set_script_order(order.SerializeAsString());
   const auto response = submit_store_order(flags.client, request);
-  if (!response) return process::report(explain_refused_scripts(flags, response.error()));
-  if (!response->has_scripts()) {
-    return process::report(
-        bad_input("the cluster's version has no scripts: see `steward rules --raise`"));
-  }
+  if (!response) return process::report(response.error());
+  if (!response->has_scripts()) return process::report(unanswered_order());
   print_script_policy(response->scripts());
   return process::kExitOk;
 }

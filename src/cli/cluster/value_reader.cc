@@ -11,7 +11,8 @@
 namespace steward::cli {
 namespace {
 
-constexpr BytesView kNoDeadlines = "ERR unknown command 'PEXPIRETIME'";  // in old cluster versions
+// The data directory of a stopped server may hold a state of a version without deadlines.
+constexpr BytesView kNoDeadlines = "ERR unknown command 'PEXPIRETIME'";
 constexpr std::int64_t kDeadlineOfMissingKey = -2;
 constexpr std::size_t kSmallPageBytes = 1 << 20;
 constexpr std::ptrdiff_t kOverlapOfPages = 8;

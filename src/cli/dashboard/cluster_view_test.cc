@@ -25,7 +25,7 @@ TEST(ClusterView, ShowsAHealthyCluster) {
   EXPECT_EQ(view.sites.at(2).spare_servers, 1);
   ASSERT_EQ(view.links.size(), 3U);
   EXPECT_EQ(view.links[2].state, LinkState::kUp);
-  EXPECT_FALSE(view.links[2].delay) << "servers of earlier releases do not measure it";
+  EXPECT_FALSE(view.links[2].delay) << "the servers have not measured it yet";
 }
 
 TEST(ClusterView, AReplacementForSlownessIsShownAndIsNoProblem) {
@@ -59,7 +59,10 @@ TEST(ClusterView, HasTheWarningsOfStatusAboutTheConfigurationAndTheGraph) {
   epoch.keys = keys;
   epoch.config.epoch_recovery = true;
   Statuses statuses = healthy_statuses(epoch.config);
-  for (auto& [id, status] : statuses) status.mutable_graph()->set_clients_out_of_names(1);
+  for (auto& [id, status] : statuses) {
+    status.set_rules(kNewestRules);
+    status.mutable_graph()->set_clients_out_of_names(1);
+  }
   const ClusterView view = view_cluster(epoch, statuses);
   EXPECT_TRUE(view.problems.at(0).starts_with("epoch recovery has no effect"));
   EXPECT_TRUE(view.notes.at(0).starts_with("names are used up for 1 of the clients"));

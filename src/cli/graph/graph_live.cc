@@ -61,10 +61,6 @@ void print_counts(const audit::Overview& now) {
   if (now.exposed() > 0) {
     fmt::print("{} more are exposed: written by somebody who had seen taint\n", now.exposed());
   }
-  if (!now.follows_exposure() && now.suspect() > 0) {
-    process::remark("what their users wrote later may be wrong, too: {}\n",
-                    needs_second_degree().message);
-  }
   if (now.unbounded()) {
     fmt::print(
         "a mark reaches back before update {}, the first that is not forgotten: whatever rests on "
@@ -394,7 +390,6 @@ int run_regenerate(const GraphLiveFlags& flags) {
   if (!live) return process::report(live.error());
   const auto before = (*live)->overview();
   if (!before) return process::report(before.error());
-  if (flags.exposed && !before->follows_exposure()) return process::report(needs_second_degree());
   audit::Order order;
   order.set_regenerate(view_of(flags));
   if (const auto answer = (*live)->order(order); !answer) return process::report(answer.error());
@@ -442,7 +437,7 @@ int run_adopt(const GraphLiveFlags& flags) {
     fmt::print("the state '{}' is live, with the untainted updates that came since\n",
                name_of(one.view()));
     print_start(done->overview().start_epoch());
-    if (done->overview().follows_exposure() && done->overview().suspect() > 0) {
+    if (done->overview().suspect() > 0) {
       fmt::print(
           "who has seen taint goes on writing exposed updates: restart those programs, then say so "
           "with: steward graph mark restarted:NAME[/USER]\n");

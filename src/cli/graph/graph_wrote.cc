@@ -80,7 +80,7 @@ Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
     if (heard->answers.empty()) {
       return Error{ErrorCode::kUnavailable,
                    fmt::format("server {} does not say when updates passed: {}. Ask another with "
-                               "--server; older versions do not know",
+                               "--server",
                                member->label(), heard->failures.at(server))};
     }
     const wire::PassagesReply& reply = heard->answers.at(server).passages_reply();

@@ -14,6 +14,7 @@
 #include "process/options.h"
 #include "service/access/rule_table.h"
 #include "service/audit/account.h"
+#include "service/exchange/exchange.h"
 #include "service/request/kv.pb.h"
 #include "service/request/shown_key.h"
 
@@ -111,8 +112,10 @@ Result<audit::Answer> LiveGraph::order(const audit::Order& order) {
   audit::Request request;
   *request.mutable_order() = order;
   auto response = impl_->exchange(request, true);
-  if (!response) return response.error();
-  return std::move(*response->mutable_answer());
+  if (response) return std::move(*response->mutable_answer());
+  Error error = response.error();
+  kv::correct_advice(error.message);
+  return error;
 }
 
 // The answer to every read has this count, whatever the key.
@@ -191,7 +194,6 @@ Result<audit::GraphMark> LiveGraph::find_mark(const std::string& text) {
   if (restarted) {
     const auto now = overview();
     if (!now) return now.error();
-    if (!now->follows_exposure()) return needs_second_degree();
     mark.set_from(now->end());
   }
   if (restarted || take_prefix(rest, "client:")) {
@@ -229,12 +231,6 @@ Error unknown_writer(const std::string& key, std::uint32_t start_epoch) {
           fmt::format("the writer of the key {} is unknown: the graph was started in epoch {}, "
                       "and holds no update that wrote it",
                       kv::shown_key(key), start_epoch)};
-}
-
-Error needs_second_degree() {
-  return bad_input(
-      "this cluster does not follow who has seen taint: that begins with rules 6, see `steward "
-      "rules --raise`");
 }
 
 Bytes LiveGraph::cluster_id() const { return impl_->keys_.directory.cluster_id().str(); }

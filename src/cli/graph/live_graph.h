@@ -28,7 +28,7 @@ class LiveGraph {
   Result<audit::Answer> ask(const audit::Question& question);
   Result<audit::Overview> overview();
   Result<audit::Answer> order(const audit::Order& order);
-  // How many regenerated states have been adopted. Clusters count them from version 6 on.
+  // How many regenerated states have been adopted.
   Result<std::uint64_t> adoptions();
   // The update that wrote this key last.
   Result<std::uint64_t> writer_of(const std::string& key);
@@ -67,7 +67,6 @@ class LiveGraph {
 void add_graph_source_options(process::Verb verb, LiveOptions& live, std::string& folder);
 
 Error unknown_writer(const std::string& key, std::uint32_t start_epoch);
-Error needs_second_degree();
 
 // The whole graph, with updates named by what they did: "SET plan=17".
 Result<accountability::Catalogue> fetch_catalogue(const LiveOptions& options);

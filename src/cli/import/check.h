@@ -8,7 +8,7 @@
 
 namespace steward::cli::importing {
 
-// Fails if the cluster does not answer, is too old, or refuses the client.
+// Fails if the cluster does not answer, or refuses the client.
 Status check_target(Target& target);
 // Reads the whole source. Its error names the obstacles. It prints the omissions and the first keys
 // that an import replaces to standard error, and gives all of those keys to `on_replaced`, if set.

@@ -46,9 +46,6 @@ Status check_replies(const kv::Response& response, BytesView tolerated) {
                    "the cluster has reached its maxmemory: raise that with `steward maxmemory`, "
                    "and repeat the import"};
     }
-    if (reply.error().starts_with("ERR unknown command")) {
-      return bad_input("an import needs cluster version 8: see `steward rules --raise`");
-    }
     const bool is_forbidden = reply.error().starts_with("NOPERM");
     return bad_input("the cluster answers: " + only_characters(reply.error()) +
                      (is_forbidden ? "; use a --client that may read and write the source's keys "

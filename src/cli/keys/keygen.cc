@@ -8,7 +8,6 @@
 
 #include "cli/commands.h"
 #include "cli/out_file.h"
-#include "common/features.h"
 #include "config/rules.h"
 #include "process/exit_code.h"
 #include "process/group_keys_option.h"
@@ -25,7 +24,6 @@ struct KeygenFlags {
   std::string out;
   std::vector<std::string> clients;
   std::vector<std::string> operators;
-  std::uint32_t rules = kNewestRules;
   bool ask_passphrase = false;
   std::string passphrase_file;
   std::string keyfile;
@@ -79,7 +77,6 @@ int run(const KeygenFlags& flags) {
   crypto::ClusterKeySpec spec;
   spec.clients = flags.clients;
   spec.operators = flags.operators;
-  spec.rules = flags.rules;
   const Status status = make_keys(*config, spec, flags.out, *protection);
   if (!status) return process::report(status.error());
   fmt::print(
@@ -116,12 +113,6 @@ Status check_new_cluster(const ClusterConfig& config, const std::string& source)
 
 Status make_keys(const ClusterConfig& config, crypto::ClusterKeySpec spec, const std::string& out,
                  const crypto::FileSecretPtr& protection) {
-  if (config.epoch_recovery && !Rules(spec.rules).has(Feature::kEpochRecovery)) {
-    return bad_input(fmt::format(
-        "epoch recovery needs cluster version {}: leave out --rules, or remove the key 'recovery' "
-        "from the cluster file",
-        Rules::first_with(Feature::kEpochRecovery).number()));
-  }
   spec.cluster = config.name;
   spec.operators.emplace_back("operator");
   for (SiteId site = 0; site < config.sites.size(); ++site) {
@@ -153,11 +144,6 @@ void add_keygen(process::Verb app, int& exit_code) {
   verb.add_option("--client", flags->clients, "Name of an additional client");
   verb.add_option("--operator", flags->operators,
                   "Name of an additional client that may run admin commands");
-  verb.add_option("--rules", flags->rules,
-                  "Cluster version to start with (see `steward rules`). Use 0 for\n"
-                  "servers of the first release")
-      .between(0, int{kNewestRules})
-      .show_default();
   const process::Option ask =
       verb.add_flag("--passphrase", flags->ask_passphrase,
                     "Ask for a passphrase and encrypt all secret files with it");

@@ -6,9 +6,9 @@
 
 #include "cli/client/operator_client.h"
 #include "cli/keys/keys.h"
+#include "cli/status/epoch_status.h"
 #include "cli/status/key_shares.h"
 #include "cli/status/reach.h"
-#include "common/features.h"
 #include "process/cluster_keys.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -78,6 +78,10 @@ class Refresh {
     if (!(*own)->keys().is_operator((*own)->signer->public_key())) {
       return bad_input("client '" + flags_.connection.client + "' is not an operator");
     }
+    // Older cluster versions renew shares less safely, or not at all.
+    if (Status upgraded = check_upgraded((*own)->chain.current(), statuses_); !upgraded) {
+      return upgraded;
+    }
     const wire::Domain domain = wire::domain_of((*own)->keys(), config_.epoch);
     wire::ClientMessage request;
     request.mutable_refresh_request()->set_id(1);
@@ -109,11 +113,6 @@ class Refresh {
           "counts until it takes part: renew again when all are back\n",
           servers_.size() - left.size(), servers_.size(), labels_of(flags_.connection, left));
     }
-    if (Rules(static_cast<std::uint32_t>(before.rules)).has(Feature::kFreshDealKeys)) return;
-    process::remark(
-        "under rules {} a stolen site.share opens all later deals: run 'steward rules --raise', "
-        "and renew again\n",
-        before.rules);
   }
 
  private:
@@ -135,18 +134,10 @@ int run(const KeysRefreshFlags& flags) {
   if (!config) return process::report(config.error());
   if (Status site = process::check_site(*config, flags.site); !site)
     return process::report(site.error());
-  const bool is_integrated = config->wide == WideProtocol::kSteward;
   Refresh refresh(flags, std::move(*config));
   // One that is under way may use keys that were made before a server was cleaned.
   const auto before = refresh.wait([](const Renewals& seen) { return seen.phase == "idle"; });
   if (!before) return process::report(before.error());
-  if (is_integrated &&
-      !Rules(static_cast<std::uint32_t>(before->rules)).has(Feature::kRenewalInGlobalOrder)) {
-    return process::report(bad_input(
-        fmt::format("under wide steward, a renewal needs cluster version {}: run 'steward rules "
-                    "--raise' first",
-                    Rules::first_with(Feature::kRenewalInGlobalOrder).number())));
-  }
   if (before->phase != "idle") {
     return process::report(
         {ErrorCode::kUnavailable, fmt::format("an earlier renewal has not ended after {} s, and no "
@@ -184,10 +175,9 @@ void add_keys_refresh(process::Verb keys, int& exit_code) {
       "The site's key does not change, and an attacker cannot combine old shares with\n"
       "new ones. Each server replaces its site.share file and overwrites the old one. A\n"
       "server that is down gets its new share when it returns. If it has missed more\n"
-      "than 16 renewals, that takes cluster version 7 and a quorum of other servers. The\n"
-      "site must use the scheme bls12-381. To renew on a schedule, set refresh_interval\n"
-      "in the cluster file. This command also resumes a schedule that has paused for an\n"
-      "absent server.");
+      "than 16 renewals, that takes a quorum of other servers. The site must use the\n"
+      "scheme bls12-381. To renew on a schedule, set refresh_interval in the cluster\n"
+      "file. This command also resumes a schedule that has paused for an absent server.");
   add_operator_options(verb, flags->connection);
   process::add_site_option(verb, flags->connection.cluster, flags->site,
                            "The site whose shares to renew")

@@ -14,7 +14,6 @@
 #include "cli/reconfigure/graph_changes.h"
 #include "cli/reconfigure/key_backups.h"
 #include "cli/reconfigure/open_changes.h"
-#include "cli/reconfigure/stranded_clients.h"
 #include "config/settings.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -41,9 +40,6 @@ class ChangeReport {
   void add_instruction(const std::string& instruction) {
     json_["instructions"].push_back(instruction);
     say(instruction);
-  }
-  void warn_of_clients(const ChangeRun& run, const epochs::Epoch& next) {
-    json_["old_clients"] = warn_of_stranded_clients(run.chain(), next, run.statuses());
   }
   void list_updated(const std::vector<std::string>& folders) {
     if (folders.empty()) return;
@@ -230,11 +226,7 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
     return keys.site_key(config, site, servers);
   });
   if (!next) return with_remedy(next.error());
-  // A dry run has ordered no step that would tell the cluster version.
-  const Rules reported(static_cast<std::uint32_t>(
-      reached(chain.current().config, run.statuses(), &wire::StatusReply::rules)));
-  const auto versioned =
-      epochs::with_version(chain.current(), *next, flags.dry_run ? reported : run.rules());
+  const auto versioned = epochs::with_version(chain.current(), *next, Rules::newest());
   if (!versioned) return versioned.error();
   Bytes change =
       epochs::encode_change(chain, last_serial, &*versioned, absent_members(*away, *next));
@@ -244,9 +236,6 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
   if (!proposal->next->keys->is_operator(run.own().signer->public_key())) {
     return bad_input("an operator cannot disable its own key: run the command as another one");
   }
-  const Status agreed =
-      check_consent_to_long_hosts(chain, *proposal->next, flags.allows_long_hosts);
-  if (!agreed) return agreed.error();
   return proposal;
 }
 
@@ -421,7 +410,6 @@ int propose_edit(const ChangeFlags& flags, const Edit& edit, const ChangeExtras&
   }
   explain_new_keys(run, *proposal);
   report.describe(run.chain().current(), *proposal, run.silent());
-  report.warn_of_clients(run, *proposal->next);
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
   if (keys.has_files(run.chain(), *proposal) && flags.out.empty()) {
     return report.fail(bad_input("the change needs new keys: give --out DIRECTORY for them"));
@@ -449,7 +437,6 @@ int resume(const ChangeFlags& flags, ChangeRun& run, ChangeReport& report) {
   if (!proposal) return report.fail(proposal.error());
   run.avoid_sites_left_out(*proposal);
   report.describe(run.chain().current(), *proposal, run.silent());
-  report.warn_of_clients(run, *proposal->next);
   if (flags.dry_run) return report.end("dry run", "This was a dry run, and nothing has changed.");
   if (Status approves = check_approval(flags, run, *proposal); !approves) {
     return report.fail(approves.error());
@@ -545,9 +532,8 @@ void add_change_options(process::Verb verb, ChangeFlags& flags) {
   add_waiting_options(verb, flags);
   verb.add_option("--set", flags.settings,
                   "Also change a setting, as KEY=VALUE (see `steward cluster set`)");
-  verb.add_flag("--allow-long-hosts", flags.allows_long_hosts,
-                "Accept the first host name of more than 64 characters, although clients\n"
-                "of release 0.3 can then follow no more changes");
+  // Scripts that follow the manual of release 0.5 may still pass it.
+  verb.add_flag("--allow-long-hosts", flags.allows_long_hosts, "It has no effect").hidden();
   verb.add_option("--out", flags.out, "Directory for the archives and folders with new keys")
       .not_empty();
 }

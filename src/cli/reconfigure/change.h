@@ -21,7 +21,7 @@ struct ChangeFlags {
   bool no_wait = false;
   std::uint32_t timeout_s = 0;  // 0: none
   bool dry_run = false;
-  bool allows_long_hosts = false;
+  bool allows_long_hosts = false;  // It has no effect.
   std::optional<std::uint64_t> if_epoch;
   std::vector<std::string> settings;
   std::vector<std::string> absent;

@@ -99,7 +99,6 @@ Status ChangeRun::survey() {
   statuses_ = ask_for_statuses();
   silent_.clear();
   std::set<Bytes> answering;
-  std::set<Bytes> raised;
   std::string unreachable;
   for (const epochs::Member& member : now.members()) {
     const auto status = statuses_.find(member.id);
@@ -109,7 +108,6 @@ Status ChangeRun::survey() {
       continue;
     }
     answering.insert(member.key);
-    if (Rules(status->second.rules()).has(Feature::kReconfiguration)) raised.insert(member.key);
   }
   for (const ServerId id : ignored_servers(now.config, statuses_)) {
     process::remark("server {} is ignored by its site, so a change counts it as absent\n",
@@ -125,10 +123,6 @@ Status ChangeRun::survey() {
     return Error{ErrorCode::kUnavailable,
                  "a change needs a quorum, and these servers do not answer:" + unreachable +
                      "; see `steward status`"};
-  }
-  if (!now.includes_correct(raised)) {
-    return bad_input(fmt::format("changes need cluster version {}: run `steward rules --raise`",
-                                 Rules::first_with(Feature::kReconfiguration).number()));
   }
   return {};
 }
@@ -175,13 +169,6 @@ Result<epochs::Proposal> ChangeRun::if_tolerated(const epochs::Proposal& proposa
 
 Result<epochs::Proposal> ChangeRun::with_absent(const epochs::Proposal& proposal,
                                                 const std::set<Bytes>& further) {
-  // A dry run orders no step, and so does not learn the version.
-  if (rules().has(Feature::kReconfiguration) && !rules().has(Feature::kAbsenceAtFinish)) {
-    return bad_input(fmt::format(
-        "below cluster version {}, a pending change cannot leave out further servers: withdraw it, "
-        "and make it again",
-        Rules::first_with(Feature::kAbsenceAtFinish).number()));
-  }
   std::set<Bytes> absent = proposal.absent;
   absent.insert(further.begin(), further.end());
   if (auto other = if_tolerated(proposal, absent)) return other;
@@ -264,7 +251,6 @@ Result<wire::ChangeResult> ChangeRun::execute(const wire::ChangeStep& step) {
   if (result.epoch_id() != chain().current().id()) {
     return bad_input("the configuration has changed meanwhile: see `steward cluster history`");
   }
-  rules_ = result.rules();
   for (const wire::OperatorTurn& one : result.page().turns()) {
     if (one.key() == own_.signer->public_key()) turn_ = one.turn();
   }
@@ -342,7 +328,7 @@ Result<epochs::Progress> ChangeRun::await_mark(const epochs::Proposal& proposal,
                                                std::optional<Clock::time_point> deadline) {
   const std::vector<epochs::Member> members = epochs::awaited_members(chain(), proposal);
   const wire::EpochRequest request =
-      epochs::ready_question(chain(), proposal, client_->seen(), rules());
+      epochs::ready_question(chain(), proposal, client_->seen(), Rules::newest());
   for (const auto marked = Clock::now();; std::this_thread::sleep_for(kPollPause)) {
     epochs::Progress progress = epochs::progress_of(
         chain(), proposal, request.ready_at(), poll_.ask(members, request, kPatienceWithMember));

@@ -14,7 +14,6 @@
 #include "cli/client/site_client.h"
 #include "cli/client/witnesses.h"
 #include "client/connect/server_poll.h"
-#include "common/features.h"
 #include "protocol/epochs/kept_key.h"
 #include "protocol/epochs/progress.h"
 
@@ -24,8 +23,8 @@ class ChangeRun {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Fails unless the client is an operator, and the cluster's version allows changes. `via` is the
-  // name or number of the only site through which steps are ordered, or empty.
+  // Fails unless the client is an operator. `via` is the name or number of the only site through
+  // which steps are ordered, or empty.
   static Result<std::unique_ptr<ChangeRun>> open(const OperatorOptions& options,
                                                  const std::string& via);
 
@@ -40,8 +39,6 @@ class ChangeRun {
   Statuses ask_for_statuses();
   // Renews statuses() and silent(). It fails unless a quorum answers.
   Status survey();
-  // The cluster version at the last ordered step, and the oldest one before the first step.
-  Rules rules() const { return Rules(rules_); }
 
   // What a correct server of this site said about its shares at that time.
   epochs::RenewedShares shares_of(SiteId site) const;
@@ -93,7 +90,6 @@ class ChangeRun {
   std::unique_ptr<SiteClient> client_;  // of the first of them, or null
   Statuses statuses_;                   // when it was opened
   std::set<Bytes> silent_;
-  std::uint32_t rules_ = 0;                          // the cluster version at the last step
   std::uint64_t turn_ = 0;                           // this operator's, at the last step
   std::map<Bytes, Clock::time_point> silent_since_;  // the members that the change waits for
   std::string shown_refusal_;                        // why it cannot go on without them

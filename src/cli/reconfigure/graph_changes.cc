@@ -65,9 +65,7 @@ std::vector<std::string> consequences_for_graph(const ClusterConfig& now,
   }
   return {
       "The Accountability Graph begins with that epoch. Earlier updates stay unknown, and cannot "
-      "be undone.",
-      "Afterwards, restart every gateway and library client of release 0.3. Until then, each of "
-      "its writes counts as depending on all earlier ones."};
+      "be undone."};
 }
 
 }  // namespace steward::cli

@@ -44,7 +44,6 @@ struct Survey {
   std::set<Bytes> voting;
   std::vector<epochs::Proposal> changes;  // An approved one comes first.
   Sequence mark = 0;
-  std::uint32_t rules = 0;  // as a correct member says
 };
 
 // The page of a withdrawal is not signed, so a change counts only if a correct member shows it.
@@ -71,26 +70,21 @@ Survey survey_members(const epochs::Chain& chain, connect::ServerPoll& poll) {
   wire::ClientMessage question;
   question.mutable_status_request()->set_id(1);
   Survey survey;
-  std::vector<epochs::Member> raised;
-  std::map<std::uint32_t, std::set<Bytes>> following;
+  std::vector<epochs::Member> answering;
   Statuses statuses;
   for (const auto& [key, answer] : poll.ask(now.members(), question, kPatienceWhileShowing)) {
     survey.answering.insert(key);
-    const std::uint32_t rules = answer.status_reply().rules();
-    following[rules].insert(key);
-    if (now.includes_correct(following[rules])) survey.rules = rules;
     if (answer.status_reply().silent().empty()) survey.voting.insert(key);
     const ServerId id = now.keys->find_server(key).value();
     if (answer.status_reply().epoch() == now.number) statuses[id] = answer.status_reply();
-    if (!Rules(rules).has(Feature::kReconfiguration)) continue;
-    raised.push_back(now.member(id));
+    answering.push_back(now.member(id));
   }
   for (const auto& [id, time] : missing_voters(now.config, statuses)) {
     survey.voting.erase(now.member(id).key);
   }
   wire::EpochRequest request = chain.request();
   request.set_wants_page(true);
-  const auto replies = poll.ask(raised, request, kPatienceWhileShowing);
+  const auto replies = poll.ask(answering, request, kPatienceWhileShowing);
   std::map<Sequence, std::set<Bytes>> offering;
   for (const auto& [key, reply] : replies) {
     for (const wire::SharedState& offer : reply.offers()) {
@@ -110,7 +104,7 @@ nlohmann::json change_json(const epochs::Chain& chain, const epochs::Proposal& p
   std::vector<std::string> waiting;
   if (proposal.is_approved) {
     const wire::EpochRequest request = epochs::ready_question(
-        chain, proposal, std::max<Sequence>(survey.mark, 1), Rules(survey.rules));
+        chain, proposal, std::max<Sequence>(survey.mark, 1), Rules::newest());
     const auto replies =
         poll.ask(epochs::awaited_members(chain, proposal), request, kPatienceWhileShowing);
     for (const auto& one :

@@ -19,11 +19,12 @@ constexpr Duration kPatienceWithSigners = 5s;
 constexpr std::array<Sequence, 6> kLeads = {0, 4, 16, 64, 256, 1024};
 
 Error uncertified(const ClusterConfig& config) {
-  return {ErrorCode::kUnavailable,
-          fmt::format("too few servers{} certify one state: see `steward status`, and try another "
-                      "--site. Servers of an older release make no snapshots, and no server makes "
-                      "one for a key whose rule does not let it read everything",
-                      needs_several_sites(config) ? " or sites" : "")};
+  return {
+      ErrorCode::kUnavailable,
+      fmt::format(
+          "too few servers{} certify one state: see `steward status`, and try another "
+          "--site. No server makes a snapshot for a key whose rule does not let it read everything",
+          needs_several_sites(config) ? " or sites" : "")};
 }
 
 // An empty restore step changes nothing, and tells where the order stands.

@@ -12,12 +12,10 @@
 #include "cli/commands.h"
 #include "cli/snapshot/restored_rules.h"
 #include "cli/snapshot/snapshot_files.h"
-#include "common/features.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "process/service_setup.h"
 #include "server/state/backup/restore_steps.h"
-#include "server/state/page_keys.h"
 
 namespace steward::cli {
 namespace {
@@ -37,15 +35,6 @@ struct RestoreFlags {
 struct RestorePlan {
   Bytes history;  // from needed_history()
   RestoredRules access;
-  Rules version = Rules::oldest();
-
-  void note_page(PageKey key, BytesView content) {
-    access.note_page(key, content);
-    wire::ExecutionPage execution;
-    if (key == state::kExecutionPage && execution.ParseFromString(Bytes(content))) {
-      version = Rules(execution.rules());
-    }
-  }
 };
 
 Result<RestoreProgress> order_restore_step(SiteClient& client, const wire::RestoreStep& step) {
@@ -56,23 +45,10 @@ Result<RestoreProgress> order_restore_step(SiteClient& client, const wire::Resto
   }
   RestoreProgress progress;
   if (!progress.ParseFromString(*result) || progress.mark() != state::kRestoreMark) {
-    return bad_input(
-        "this cluster's version is too old for a restore: run `steward rules --raise`");
+    return bad_input("the servers' answer makes no sense");
   }
   if (progress.error().empty()) return progress;
   return bad_input("the cluster refuses the snapshot: " + presentable(progress.error()));
-}
-
-// Older cluster versions do not say whether the store is empty.
-bool judges_emptiness(const RestoreProgress& progress) {
-  return progress.is_empty() || !progress.obstacle().empty();
-}
-
-// Clusters tell their version only from Feature::kChosenRestoreRules on.
-Rules version_of_target(const RestoreProgress& progress) {
-  if (progress.cluster_version() != 0) return Rules(progress.cluster_version());
-  return Rules::first_with(judges_emptiness(progress) ? Feature::kRestoreIntoEmptyStore
-                                                      : Feature::kRestore);
 }
 
 Error own_snapshot_refused() {
@@ -95,20 +71,14 @@ class StepSender {
     if (Status asked = ask(); !asked) return asked;
     if (progress_.history() != plan_.history) return own_snapshot_refused();
     const bool is_restored = is_done() && progress_.id() == id_ && !progress_.is_used();
-    const bool is_new = !judges_emptiness(progress_) && !is_done() && !has_ended();
-    if (!is_restored && !is_new && !progress_.is_empty()) return refusal();
     if (is_restored) return {};
-    if (Status fits = check_version(); !fits) return fits;
-    OwnRule own;
+    if (!progress_.is_empty()) return refusal();
     // A read would wait for a restore that is under way.
-    if (judges_emptiness(progress_) && progress_.phase() != RestoreProgress::UNDER_WAY) {
-      own = OwnRule::ask_any_service(client_, accountability);
+    if (progress_.phase() != RestoreProgress::UNDER_WAY) {
+      const OwnRule own = OwnRule::ask_any_service(client_, accountability);
+      if (Status allowed = own.check_writes_everything(); !allowed) return allowed;
     }
-    if (Status allowed = own.check_writes_everything(); !allowed) return allowed;
-    if (version_of_target(progress_).has(Feature::kPermissions)) {
-      Status settled = plan_.access.settle(progress_, own.version() > 0);
-      if (!settled) return settled;
-    }
+    if (Status settled = plan_.access.settle(progress_); !settled) return settled;
     if (progress_.id() != id_) progress_.Clear();
     if (next() > 0 && !is_done()) process::remark("continuing an interrupted restore\n");
     return {};
@@ -120,10 +90,9 @@ class StepSender {
       if (Status confirmed = confirm_if_last(step); !confirmed) return confirmed;
       if (Status sent = order(step); !sent) return sent;
       if (has_ended()) {
-        return bad_input(fmt::format(
+        return bad_input(
             "a client's update has ended the restore, and the cluster has none of the snapshot: "
-            "stop its gateways, {}, and run the command again",
-            judges_emptiness(progress_) ? "empty its store" : "create a new cluster"));
+            "stop its gateways, empty its store, and run the command again");
       }
       if (progress_.id() != id_) {
         return bad_input(
@@ -135,8 +104,6 @@ class StepSender {
   }
 
   bool is_done() const { return progress_.phase() == RestoreProgress::DONE; }
-
-  const RestoreProgress& progress() const { return progress_; }
 
   void tell_settings() const {
     if (progress_.replaced_settings() == progress_.restored_settings()) return;
@@ -157,16 +124,6 @@ class StepSender {
     return order(question);
   }
 
-  // A cluster of an older version may still have servers of an older release, which read a newer
-  // state differently or not at all.
-  Status check_version() const {
-    if (version_of_target(progress_).includes(plan_.version)) return {};
-    return bad_input(fmt::format(
-        "the snapshot has cluster version {}, and this cluster an older one: run `steward rules "
-        "--raise` first",
-        plan_.version.number()));
-  }
-
   Status confirm_if_last(wire::RestoreStep& step) {
     if (!step.has_end()) return {};
     if (Status asked = ask(); !asked) return asked;
@@ -179,12 +136,6 @@ class StepSender {
       past = progress_.id() == id_
                  ? "was restored from this snapshot earlier, and has executed updates since"
                  : "was already restored from another snapshot";
-    }
-    if (!judges_emptiness(progress_)) {
-      return bad_input(fmt::format(
-          "this cluster {}, and its version restores only into a new one: create a new cluster, or "
-          "run `steward rules --raise` if its store is empty",
-          past));
     }
     return bad_input(fmt::format(
         "this cluster {}, and is not empty: {}. A restore overwrites nothing, so empty the cluster "
@@ -246,7 +197,8 @@ Status send_snapshot(const Snapshot& snapshot, RestorePlan& plan, SiteClient& cl
     return Error{ErrorCode::kUnknown, "the restore is not complete; run the same command again"};
   }
   sender.tell_settings();
-  return plan.access.report(sender.progress());
+  plan.access.report();
+  return {};
 }
 
 Result<std::unique_ptr<SiteClient>> open_restorer(connect::ClusterBackendOptions own,
@@ -266,10 +218,6 @@ Status cancel_restore(const SiteClientOptions& options) {
   step.set_cancels(true);
   const auto progress = order_restore_step(**client, step);
   if (!progress) return progress.error();
-  if (progress->phase() == RestoreProgress::UNDER_WAY) {
-    return bad_input(
-        "this cluster's version cannot cancel a restore: finish it, or create a new cluster");
-  }
   fmt::print("No restore is under way now.\n");
   return {};
 }
@@ -291,7 +239,7 @@ Status restore(const RestoreFlags& flags) {
   }
   RestorePlan plan{*history, RestoredRules(flags.client, choice)};
   const auto size = snapshot->check_state(
-      {.page = [&plan](PageKey key, BytesView content) { plan.note_page(key, content); }});
+      {.page = [&plan](PageKey key, BytesView content) { plan.access.note_page(key, content); }});
   if (!size) return size.error();
   warn_if_stale(snapshot->may_be_stale);
   process::remark("restoring the state at sequence {} of cluster '{}', whose id is {}\n{}",

@@ -9,8 +9,6 @@
 
 #include "cli/acl/rule_report.h"
 #include "cli/client/presentable.h"
-#include "cli/client/store_order.h"
-#include "cli/snapshot/held_state.h"
 #include "net/link_word.h"
 #include "process/output.h"
 #include "server/state/page_keys.h"
@@ -44,28 +42,6 @@ std::string list_rules_except(const kv::RuleSet& rules, const kv::RuleSet& excep
   return lines.empty() ? "  none\n" : lines;
 }
 
-// Servers supply a state even during a restore, when they answer no read.
-Result<kv::RuleSet> rules_in_held_state(const process::OwnClient& own,
-                                        const HeldState::Options& options) {
-  const auto held = HeldState::open(own, options);
-  if (!held) return held.error();
-  kv::RuleSet rules;
-  const Status read = (*held)->read(
-      {.page = [&rules](PageKey /*key*/, BytesView page) { rules = rules_in_page(page); },
-       .wants = [](PageKey key) { return key == kPageOfAcl; }});
-  if (!read) return read.error();
-  return rules;
-}
-
-bool follows_choice_of_rules(const wire::RestoreProgress& progress) {
-  return Rules(progress.cluster_version()).has(Feature::kChosenRestoreRules);
-}
-
-// These words of RuleTable::summary are part of Feature::kPermissions.
-bool had_rules_at_last_step(const wire::RestoreProgress& progress) {
-  return progress.replaced_settings().find("rules of clients") != Bytes::npos;
-}
-
 Error refusal_over_rules(std::string reason, const wire::RestoreProgress& progress) {
   if (progress.phase() == wire::RestoreProgress::UNDER_WAY) {
     reason += ". Clients wait for the unfinished restore until then, or until you give --cancel";
@@ -77,28 +53,6 @@ Error refusal_over_rules(std::string reason, const wire::RestoreProgress& progre
 
 void RestoredRules::note_page(PageKey key, BytesView content) {
   if (key == kPageOfAcl) of_snapshot_ = rules_in_page(content);
-}
-
-Result<kv::RuleSet> RestoredRules::ask_cluster(const wire::RestoreProgress& progress) const {
-  if (follows_choice_of_rules(progress)) return rules_in_page(progress.access_rules());
-  if (progress.phase() != wire::RestoreProgress::UNDER_WAY) {
-    kv::Request question;
-    question.set_rules_order("");
-    const auto response = submit_store_order(options_, question);
-    if (!response) return response.error();
-    return rules_in_page(response->rules());
-  }
-  const auto loaded = own_client(options_.connection);
-  if (!loaded) return loaded.error();
-  process::OwnClient own = **loaded;
-  HeldState::Options hold{options_.site, options_.deadline};
-  (void)follow_to_next_epoch(own, hold.site);  // A restore outlasts changes of the configuration.
-  auto rules = rules_in_held_state(own, hold);
-  if (rules) return rules;
-  return Error{
-      rules.error().code,
-      "cannot read the cluster's access rules during the restore: " + rules.error().message +
-          ". You can also give --cancel, and then restore from the start"};
 }
 
 // Rules apply by name, so a gateway that has another name here would escape its rule.
@@ -125,24 +79,13 @@ Status RestoredRules::check_names_of_keys(const kv::RuleSet& kept) const {
       fmt::join(absent, ", "), fmt::join(unconfined, ", ")));
 }
 
-Status RestoredRules::settle(const wire::RestoreProgress& progress, bool were_edited) {
+Status RestoredRules::settle(const wire::RestoreProgress& progress) {
+  if (!progress.has_access_rules()) return {};  // The cluster runs another service.
+  of_cluster_ = rules_in_page(progress.access_rules());
   const kv::RuleTable snapshot(of_snapshot_);
-  const bool is_followed = follows_choice_of_rules(progress);
-  // A question about rules would be an update of any other service, which then is no longer empty.
-  const bool may_drop_unseen =
-      choice_.chosen == RulesOf::kSnapshot && progress.phase() == wire::RestoreProgress::UNDER_WAY;
-  const bool matters = is_followed ? progress.has_access_rules()
-                                   : !snapshot.empty() || were_edited || may_drop_unseen;
-  if (!matters) return {};
-  auto asked = ask_cluster(progress);
-  if (!asked) return asked.error();
-  of_cluster_ = *std::move(asked);
-  may_hold_state_ =
-      !of_cluster_.has_own() || kv::Permit(&of_cluster_.own(), nullptr).may_read_everything();
-  of_cluster_.clear_own();
   const kv::RuleTable cluster(of_cluster_);
   choice_.seen_version = cluster.version();
-  const auto kept = cluster.settle_restore(snapshot, choice_, Rules(progress.cluster_version()));
+  const auto kept = cluster.settle_restore(snapshot, choice_, Rules::newest());
   if (!kept && choice_.chosen) {
     return refusal_over_rules("nothing is restored, because " + kept.error().message, progress);
   }
@@ -157,21 +100,10 @@ Status RestoredRules::settle(const wire::RestoreProgress& progress, bool were_ed
         "`--acl snapshot` or `--acl cluster` to say whose rules to keep",
         progress);
   }
-  const RulesOf unasked = cluster.empty() ? RulesOf::kSnapshot : RulesOf::kCluster;
-  if (!is_followed && *kept != unasked && !cluster.has_same_rules(snapshot)) {
-    return refusal_over_rules(
-        cluster.empty()
-            ? "at its version, a cluster without access rules takes the snapshot's. Accept "
-              "that with `--acl snapshot`, or run `steward rules --raise` first"
-            : "at its version, a cluster keeps its own access rules if it has any. First "
-              "run `steward rules --raise`, or delete them all with `steward acl delete`",
-        progress);
-  }
   const Status named =
       check_names_of_keys(*kept == RulesOf::kSnapshot ? of_snapshot_ : of_cluster_);
   if (!named) return refusal_over_rules(named.error().message, progress);
   kept_ = *kept;
-  keeps_limits_ = Rules(progress.cluster_version()).has(Feature::kExplicitRules);
   return {};
 }
 
@@ -179,33 +111,19 @@ Status RestoredRules::confirm(const wire::RestoreProgress& progress, wire::Resto
   if (!kept_) return {};
   end.set_seen_rules_version(of_cluster_.version());
   end.set_takes_snapshots_rules(kept_ == RulesOf::kSnapshot);
-  if (!may_hold_state_) return {};  // report() then notices an edit that has changed the outcome.
-  const auto now = ask_cluster(progress);
-  if (!now) return now.error();
-  if (now->version() == of_cluster_.version()) return {};
+  if (rules_in_page(progress.access_rules()).version() == of_cluster_.version()) return {};
   return refusal_over_rules(
       "the cluster's access rules were edited during the restore: run the command again", progress);
 }
 
-Status RestoredRules::report(const wire::RestoreProgress& progress) const {
-  const bool had_acl = had_rules_at_last_step(progress);
-  if (!kept_) {
-    if (had_acl) fmt::print("The snapshot has no access rules, so the cluster keeps its own.\n");
-    return {};
-  }
-  // Servers ignore the decision before Feature::kChosenRestoreRules.
-  if (had_acl == kv::RuleTable(of_cluster_).empty()) {
-    return Error{ErrorCode::kUnknown,
-                 "the data is restored, but the cluster's access rules were edited at the last "
-                 "moment, so the wrong ones may be in force: check `steward acl list` at once"};
-  }
-  if (!had_acl && kv::RuleTable(of_snapshot_).empty()) return {};
+void RestoredRules::report() const {
+  if (!kept_ || (kv::RuleTable(of_cluster_).empty() && kv::RuleTable(of_snapshot_).empty())) return;
   const bool takes = kept_ == RulesOf::kSnapshot;
   const kv::RuleSet& chosen = takes ? of_snapshot_ : of_cluster_;
   fmt::print("Access rules kept, from the {}:\n{}", takes ? "snapshot" : "cluster",
              list_rules_except(chosen));
   kv::RuleTable table(chosen);
-  if (keeps_limits_) table.keep_limits_of(kv::RuleTable(of_cluster_));
+  table.keep_limits_of(kv::RuleTable(of_cluster_));
   const kv::RuleSet kept = table.shown_to("", true);
   if (!table.has_same_rules(kv::RuleTable(chosen))) {
     fmt::print("Access rules also kept, because their owners would otherwise have all rights:\n{}",
@@ -215,7 +133,6 @@ Status RestoredRules::report(const wire::RestoreProgress& progress) const {
              list_rules_except(takes ? of_cluster_ : of_snapshot_, kept));
   if (const auto own = own_client(options_.connection))
     warn_about_open_access(kept, (*own)->keys());
-  return {};
 }
 
 }  // namespace steward::cli

@@ -17,6 +17,7 @@
 #include "process/cluster_keys.h"
 #include "process/output.h"
 #include "process/server_names.h"
+#include "server/state/backup/restore_steps.h"
 #include "server/state/page_keys.h"
 #include "storage/files.h"
 #include "wire/restore.pb.h"
@@ -82,13 +83,7 @@ Status check_copy(const std::string& directory, const std::string& path,
 Status check_restorable(PageKey key, BytesView content) {
   wire::ExecutionPage execution;
   if (key == state::kExecutionPage && execution.ParseFromString(Bytes(content))) {
-    const Rules rules(execution.rules());
-    if (!rules.is_known()) return bad_input("the snapshot needs a newer release of Steward");
-    if (rules.has(Feature::kRestore)) return {};
-    return bad_input(fmt::format(
-        "snapshots need cluster version {}: run `steward rules --raise`, or `steward backup` "
-        "without --snapshot",
-        Rules::first_with(Feature::kRestore).number()));
+    return state::check_snapshot_version(Rules(execution.rules()));
   }
   wire::RestoreProgress restore;
   const bool is_restoring = key == state::kRestorePage && restore.ParseFromString(Bytes(content)) &&

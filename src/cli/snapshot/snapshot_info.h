@@ -1,5 +1,5 @@
 // The file info.json of a snapshot (docs/protocols/storage.md#snapshots-for-backups). It is apart
-// from the manifest, because release 0.3 accepts a manifest only in exactly its own form.
+// from the manifest, because the stored format of a manifest allows no further field.
 #pragma once
 
 #include <cstdint>

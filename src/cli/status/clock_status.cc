@@ -39,7 +39,7 @@ std::optional<ConfirmedTime> confirm_time(const ClusterConfig& config, TimeClaim
   return std::nullopt;
 }
 
-// Servers of release 0.3 send no clock, and one that is stuck sends an old reading.
+// A server that is stuck sends an old reading.
 bool has_current_clock(const ClusterConfig& config, ServerId id, const wire::StatusReply& status) {
   return config.sites[id.site].holds_state(id.server) && status.has_clock() &&
          status.stuck_us() == 0;

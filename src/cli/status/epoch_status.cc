@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cli/status/server_lists.h"
+#include "common/features.h"
 
 namespace steward::cli {
 
@@ -63,6 +64,25 @@ Problems find_other_epochs(const epochs::Epoch& epoch, const Statuses& statuses)
     }
   }
   return problems;
+}
+
+Problems find_unfinished_upgrade(const epochs::Epoch& epoch, const Statuses& statuses) {
+  if (Rules(epoch.keys->rules).includes(Rules::newest())) return {};
+  std::set<ServerId> behind;
+  for (const auto& [id, status] : statuses) {
+    if (!Rules(status.rules()).includes(Rules::newest())) behind.insert(id);
+  }
+  if (behind.empty()) return {};
+  return {make_problem("upgrade_unfinished", {.servers = behind}, kNewestRules,
+                       list_machines(epoch, behind))};
+}
+
+Status check_upgraded(const epochs::Epoch& epoch, const Statuses& statuses) {
+  const Problems unfinished = find_unfinished_upgrade(epoch, statuses);
+  const Rules version(
+      static_cast<std::uint32_t>(reached(epoch.config, statuses, &wire::StatusReply::rules)));
+  if (unfinished.empty() || version.includes(Rules::newest())) return {};
+  return Error{ErrorCode::kUnavailable, unfinished.front().text};
 }
 
 }  // namespace steward::cli

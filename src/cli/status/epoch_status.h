@@ -1,5 +1,5 @@
-// What `steward status` and the live page say about the epoch and a pending change. `epoch` is the
-// last one of the verified chain.
+// What `steward status` and the live page say about the epoch, a pending change and an unfinished
+// upgrade. `epoch` is the last one of the verified chain.
 #pragma once
 
 #include <optional>
@@ -7,6 +7,7 @@
 
 #include "cli/client/witnesses.h"
 #include "cli/status/problem.h"
+#include "common/result.h"
 #include "protocol/epochs/epoch.h"
 
 namespace steward::cli {
@@ -30,5 +31,11 @@ std::string describe_pending_change(const ChangeStatus& change);
 
 // Returns a line for each other epoch that servers are in.
 Problems find_other_epochs(const epochs::Epoch& epoch, const Statuses& statuses);
+
+// Returns a line for the servers whose state has not reached this release's cluster version.
+Problems find_unfinished_upgrade(const epochs::Epoch& epoch, const Statuses& statuses);
+
+// Fails if there are such servers, and no correct server has reached that version.
+Status check_upgraded(const epochs::Epoch& epoch, const Statuses& statuses);
 
 }  // namespace steward::cli

@@ -470,7 +470,8 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   const Problems catch_ups = find_catch_ups(config, statuses, health.catching_up);
   const Readmissions readmissions = find_readmissions(epoch, voters, reach);
   health.to_readmit = readmissions.sites;
-  health.healthy = orders && unanswered.empty() && restore.empty();
+  health.healthy =
+      orders && unanswered.empty() && restore.empty() && check_upgraded(epoch, statuses).ok();
   for (const auto& [id, time] : missing_voters(config, statuses)) health.missing_votes.insert(id);
   for (auto&& more : {find_stuck(epoch, statuses),
                       find_stuck_work(epoch, statuses),
@@ -480,6 +481,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
                       reach.problems(epoch),
                       judge_sites(epoch, statuses, reach),
                       find_other_epochs(epoch, statuses),
+                      find_unfinished_upgrade(epoch, statuses),
                       find_twins(epoch, statuses),
                       find_refused_clients(epoch, statuses),
                       find_different(epoch, statuses),

@@ -55,6 +55,23 @@ TEST(Health, ARestoreIsAProblemOnTheWordOfACorrectServer) {
   EXPECT_FALSE(judge(abc(), statuses).healthy);
 }
 
+TEST(Health, AnUnfinishedUpgradeIsUnhealthyUntilACorrectServerHasFinishedIt) {
+  const epochs::Epoch epoch = begun_at_version(6, abc());
+  Statuses statuses = all_well(cluster());
+  for (auto& [id, status] : statuses) status.set_rules(kNewestRules - 1);
+  statuses.at({1, 0}).set_rules(kNewestRules);
+  EXPECT_FALSE(judge(epoch, statuses).healthy);
+  EXPECT_EQ(judge(epoch, statuses).problems.at(0).subject.servers.size(), 11U);
+
+  for (auto& [id, status] : statuses) status.set_rules(kNewestRules);
+  EXPECT_TRUE(judge(epoch, statuses).problems.empty());
+  statuses.at({2, 3}).set_rules(6);
+  const Health health = judge(epoch, statuses);
+  EXPECT_TRUE(health.healthy);
+  EXPECT_EQ(health.problems.at(0).code, "upgrade_unfinished");
+  EXPECT_NE(health.problems.at(0).text.find(named("is not finished on <2.3>")), std::string::npos);
+}
+
 TEST(Health, AllWell) {
   const Health health = judge(abc(), all_well(cluster()));
   EXPECT_TRUE(health.healthy);

@@ -53,8 +53,7 @@ Renewals renewals_of(const Statuses& statuses, std::uint32_t faults) {
     return numbers.at(faults);
   };
   Renewals renewals{by_one_correct(&wire::StatusReply::share_epoch),
-                    by_one_correct(&wire::StatusReply::renewed_epoch),
-                    by_one_correct(&wire::StatusReply::rules)};
+                    by_one_correct(&wire::StatusReply::renewed_epoch)};
   std::uint32_t busy = 0;
   for (const char* phase : {"offering", "dealing", "checking"}) {
     for (const auto& [id, status] : statuses) {

@@ -19,8 +19,7 @@ Problems find_dealt_apart(const epochs::Epoch& epoch, const Statuses& statuses);
 // Numbers are those that f+1 servers have reached, so that one correct server has.
 struct Renewals {
   std::uint64_t epoch = 0;
-  std::uint64_t renewed = 0;  // the last epoch that a renewal led to
-  std::uint64_t rules = 0;
+  std::uint64_t renewed = 0;   // the last epoch that a renewal led to
   std::string phase = "idle";  // unless f+1 are in another
 };
 // `statuses`: of one site, and more than `faults`.

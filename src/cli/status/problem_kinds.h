@@ -200,6 +200,12 @@ inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({
      .sentence = "{} {} epoch {}, but the last proven epoch is {}: if that lasts, check the logs",
      .excerpt = "the last proven epoch",
      .remedy = "If it lasts, check the server's network and log."},
+    {.code = "upgrade_unfinished",
+     .sentence = "the upgrade to cluster version {} is not finished on {}, so no client is served "
+                 "there: start enough servers of this release, and let them catch up",
+     .excerpt = "the upgrade to cluster version {} is not finished",
+     .remedy = "Start the other servers with this release, and follow the other lines. The servers "
+               "finish the upgrade by themselves once they can order updates."},
     {.code = "duplicate_server",
      .sentence = "two servers run as {}, say {}: stop the one that does not belong there; the logs "
                  "of the others say from where both are connected",
@@ -219,7 +225,7 @@ inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({
     {.code = "epoch_recovery_ignored",
      .sentence = "{}",
      .excerpt = "epoch recovery has no effect",
-     .remedy = "Run the commands in the line."},
+     .remedy = "Run the command in the line."},
 
     // Servers or sites contradict each other.
     {.code = "server_diverged",

@@ -7,14 +7,13 @@
 #include <string_view>
 
 #include "cli/status/server_lists.h"
-#include "common/features.h"
+#include "protocol/epochs/link_version.h"
 #include "server/runtime/counters.h"
 
 namespace steward::cli {
 namespace {
 
-// A status has no field for these two states, and servers of all releases word them alike. The
-// dashboard puts quotes around them.
+// A status has no field for these two states. The dashboard puts quotes around them.
 constexpr std::string_view kAsksItsSite = "asks the others of its site whether they know better";
 constexpr std::string_view kLearnsFromItsSite = "has forgotten what it promised, and learns";
 
@@ -49,16 +48,11 @@ const char* hint_at_new_keys(const Statuses& voters) {
   return has_renewed ? " with --out DIRECTORY for any new keys" : "";
 }
 
-// An empty server knows only the first version of its cluster, so the others have to tell.
 std::string how_to_readmit(const ClusterConfig& config, const Statuses& voters, SiteId site,
                            const Reach& reach, Readmissions& found) {
   if (found.is_stopped) return "no other sites can readmit it";
-  const Rules rules(static_cast<std::uint32_t>(reached(config, voters, &wire::StatusReply::rules)));
   if (!reach.able_sites().contains(site) && config.site_faults == 0) {
     return "no other sites can readmit it, so see \"Replace the cluster\" in docs/recovery.md";
-  }
-  if (!rules.has(Feature::kReconfiguration)) {
-    return "this cluster version cannot readmit it, so see docs/changing.md";
   }
   if (reach.able_sites().empty()) {
     return "a readmission needs a working quorum of sites, so bring the others back first, or see "
@@ -110,10 +104,8 @@ Problem describe_stop(const epochs::Epoch& epoch, const Statuses& voters) {
 }  // namespace
 
 Result<std::set<ServerId>> copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
-  if (!Rules(epoch.keys->rules).has(Feature::kAttestedCopies)) {
-    return bad_input(fmt::format("its epoch began below cluster version {}",
-                                 Rules::first_with(Feature::kAttestedCopies).number()));
-  }
+  const Status possible = epochs::check_copies_can_be_attested(epoch);
+  if (!possible) return possible.error();
   std::set<ServerId> copies;
   std::vector<std::uint32_t> answering(epoch.config.sites.size());
   std::vector<std::uint32_t> usable(answering);

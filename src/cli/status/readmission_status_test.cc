@@ -34,8 +34,6 @@ TEST(ReadmissionStatus, WithoutQuarantineTooManyRecoveringServersNeedItToo) {
   cluster.statuses[{1, 3}].set_silent("has forgotten what it promised, and learns");
   EXPECT_TRUE(cluster.says(kReadmitB));
 
-  for (auto& [id, status] : cluster.statuses) status.set_rules(6);
-  EXPECT_TRUE(cluster.says("this cluster version cannot readmit it"));
   cluster.config.site_faults = 0;
   EXPECT_TRUE(cluster.says("Replace the cluster"));
   EXPECT_TRUE(cluster.health().to_readmit.empty());

@@ -9,7 +9,7 @@
 
 namespace steward::cli {
 
-// Whole lines: when scrubs last finished. Empty for servers of releases without a scrubber.
+// Whole lines: when scrubs last finished.
 std::string describe_scrubs(const epochs::Epoch& epoch, const Statuses& statuses);
 
 // Returns a line for each server that has repaired damaged records.

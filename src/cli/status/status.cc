@@ -444,7 +444,6 @@ void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Fai
   for (const auto& [id, status] : statuses) print_transfer(epoch.member(id), status);
   for (const auto& [id, status] : statuses) print_move(epoch.member(id), status.unmoved_bytes());
   fmt::print("{}", describe_scrubs(epoch, holders));
-  // Older servers say neither.
   if (memory.used != 0 || memory.limit != 0) fmt::print("{}", describe_stored(memory));
   fmt::print("{}", describe_time_lag(clocks));
   const std::vector<std::string> slowness = describe_slowness(epoch, statuses);

@@ -87,7 +87,7 @@ void fill_report(const epochs::Epoch& epoch, epochs::Role role, const wire::Stat
   row.keys = unless(is_node, status.keys());
   row.queued = std::to_string(status.queued_events());
   row.memory = fmt::format("{:.1f}", static_cast<double>(status.resident_bytes()) / 1e6);
-  row.release = status.release().empty() ? "<0.4" : status.release();
+  row.release = status.release();
   fill_traffic(status, row);
 }
 

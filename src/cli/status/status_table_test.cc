@@ -13,6 +13,7 @@ namespace {
 std::vector<std::string> table_lines(std::optional<std::size_t> terminal_width) {
   ConnectedSites cluster;
   cluster.statuses[{0, 0}].set_state_digest("abcd");
+  cluster.statuses[{0, 0}].set_release("0.6.0");
   cluster.statuses[{0, 2}].set_epoch(1);
   cluster.statuses.erase({0, 1});
   std::istringstream table(status_table(epoch_of(cluster.config), cluster.statuses,
@@ -31,7 +32,7 @@ TEST(StatusTable, TheColumnsOfEarlierReleasesKeepTheirPlaces) {
   EXPECT_EQ(lines[1],
             "a               0.0      0     0     0         0         7  61626364        0    0/11 "
             "      0     0.0     0.00     0.00     0.0  " +
-                named("{0.0}  host-0.0:7000  ") + "<0.4");
+                named("{0.0}  host-0.0:7000  ") + "0.6.0");
   EXPECT_TRUE(lines[2].starts_with("a               0.1  does not answer: Connection refused "));
   EXPECT_EQ(lines[2].substr(lines[0].find("name")), named("{0.1}  host-0.1:7000"));
   EXPECT_TRUE(lines[3].starts_with("a               0.2      0     - "))

@@ -32,6 +32,7 @@ class Backend {
 
   virtual ~Backend() = default;
 
+  // wire/pack.h describes a payload that is `packed`, and its result.
   // Any number may be under way; their order among each other is open. After a failure the update
   // may or may not have been executed.
   virtual void submit(Bytes payload, bool packed, Callback done) = 0;
@@ -61,8 +62,6 @@ class Backend {
   // once.
   virtual void await_signal(wire::SignalWait wait, Callback done) = 0;
 
-  // Whether payloads may be `packed` (wire/pack.h), as far as is known by now.
-  virtual bool takes_packs() = 0;
   // Whether an update crosses the wide area, where many are under way at once.
   virtual bool is_wide() const = 0;
   // Whether the cluster keeps the Accountability Graph, as far as is known by now. It is nullopt if

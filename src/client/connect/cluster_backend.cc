@@ -63,7 +63,6 @@ client::Options client_options(const ClusterBackendOptions& options, const Bytes
   out.read_receipt = client::receipt_reader(options.config, options.site, options.directory);
   out.epoch_start = options.chain->current().initial_state().position();
   out.epoch = options.chain->current().number;
-  out.first_session = options.first_session;
   out.max_outstanding += options.extra_requests;
   out.sessions_apart = std::random_device()();
   return out;
@@ -151,21 +150,7 @@ class ClusterBackend::Impl {
 
   bool is_wide() const { return options_.config.sites.size() > 1; }
 
-  bool tries_quorum_reads() {
-    return !is_wide() && has(Feature::kQuorumReads) && client_.tries_quorum_reads();
-  }
-
-  // While the feature is missing, it asks now and then whether the cluster version has been raised.
-  bool has(Feature feature) {
-    if (client_.rules().has(feature)) return true;
-    const auto now = std::chrono::steady_clock::now();
-    if (now < next_look_) return false;
-    next_look_ = now + 5s;
-    client::Output out;
-    client_.probe(out);
-    perform(std::move(out));
-    return false;
-  }
+  bool tries_quorum_reads() const { return !is_wide() && client_.tries_quorum_reads(); }
 
   std::vector<std::pair<std::string, std::string>> facts() const;
   void measure(metrics::Samples& samples) const;
@@ -225,7 +210,6 @@ class ClusterBackend::Impl {
   Outcomes reads_;
   Outcomes waits_;  // They are not exported, because their duration says nothing.
   client::Token last_token_ = 0;
-  std::chrono::steady_clock::time_point next_look_;  // whether the rules have been raised
   std::uint64_t malformed_ = 0;
   std::map<ServerIndex, bool> reached_;          // as the log has it
   std::set<ServerIndex> accused_;                // likewise
@@ -558,7 +542,6 @@ void ClusterBackend::query_linearizable(Bytes payload, bool packed, Sequence min
   impl_->query_linearizable(std::move(payload), packed, min_sequence, std::move(done));
 }
 bool ClusterBackend::tries_quorum_reads() { return impl_->tries_quorum_reads(); }
-bool ClusterBackend::takes_packs() { return impl_->has(Feature::kPacks); }
 
 std::optional<bool> ClusterBackend::keeps_graph() const {
   return impl_->options().config.accountability.enabled;

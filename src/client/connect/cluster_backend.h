@@ -28,9 +28,7 @@ struct ClusterBackendOptions {
   std::shared_ptr<const crypto::KeyDirectory> directory;
   std::shared_ptr<const crypto::Signer> signer;  // the client's key
   Bytes seed;                                    // the same key's, for TLS
-  // For clusters below rules 3 (client::Options): a time in nanoseconds.
-  std::uint64_t first_session = 1;
-  Duration deadline = kRequestDeadline;  // after it a request fails
+  Duration deadline = kRequestDeadline;          // after it a request fails
   // `config` and `directory` are those of its last epoch. Without one, they are the first epoch.
   std::optional<epochs::Chain> chain = {};
   std::function<void(const epochs::Chain&)> on_new_epoch = {};  // optional
@@ -55,7 +53,6 @@ class ClusterBackend : public Backend {
                           Callback done) override;
   bool tries_quorum_reads() override;
   void await_signal(wire::SignalWait wait, Callback done) override;
-  bool takes_packs() override;
   bool is_wide() const override;
   std::optional<bool> keeps_graph() const override;
   void restore(Bytes step, Callback done);

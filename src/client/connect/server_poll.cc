@@ -5,8 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "wire/sessions.h"
-
 namespace steward::connect {
 namespace {
 
@@ -56,10 +54,7 @@ std::map<Bytes, wire::EpochReply> ServerPoll::ask(const Members& members,
   return replies;
 }
 
-// It probes first, because an older release takes an EpochRequest for an offence.
 void ServerPoll::follow(epochs::Chain& chain) {
-  wire::ClientMessage probe;
-  probe.mutable_query()->set_id(wire::kEpochProbeId);
   for (bool has_grown = true; has_grown;) {
     const epochs::Epoch& now = chain.current();
     const auto has_quorum = [this, &now] {
@@ -69,14 +64,11 @@ void ServerPoll::follow(epochs::Chain& chain) {
       }
       return now.is_quorum(answering);
     };
-    Members ahead = now.members();
-    const Answers heard = ask(ahead, probe, kFollowTimeout, has_quorum);
-    std::erase_if(ahead, [&](const epochs::Member& one) {
-      return !heard.contains(one.key) || heard.at(one.key).query_reply().epoch() <= now.number;
-    });
+    wire::ClientMessage question;
+    *question.mutable_epoch_request() = chain.request();
     has_grown = false;
-    for (const auto& [member, reply] : ask(ahead, chain.request(), kFollowTimeout)) {
-      has_grown = chain.take(reply) || has_grown;
+    for (const auto& [member, answer] : ask(now.members(), question, kFollowTimeout, has_quorum)) {
+      has_grown = chain.take(answer.epoch_reply()) || has_grown;
     }
   }
 }

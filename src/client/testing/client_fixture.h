@@ -23,7 +23,6 @@ class ClientTest : public testing::Test {
  protected:
   static constexpr Duration kDeadline = 60s;
   static constexpr std::uint64_t kApart = 100;
-  static constexpr std::uint64_t kTimeOfDay = 1'000'000;
 
   explicit ClientTest(Thresholds thresholds = {2, 3}, std::uint32_t servers = 4,
                       const Bytes& origin = {})
@@ -38,7 +37,6 @@ class ClientTest : public testing::Test {
     out.max_outstanding = 3;
     out.sessions_apart = kApart;
     out.origin = origin;
-    if (!origin.empty()) out.first_session = kTimeOfDay;
     return out;
   }
 

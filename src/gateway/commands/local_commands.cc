@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "gateway/commands/acl_commands.h"
-#include "gateway/commands/colliding_arguments.h"
 #include "gateway/commands/describe.h"
 #include "gateway/commands/login_commands.h"
 #include "gateway/commands/selection.h"
@@ -300,8 +299,6 @@ std::optional<std::string> check_command(CommandRow row, const kv::Command& comm
   }
   if (!row.spec->accepts(command.args_size())) return wrong_arity_error(*row.spec, command);
   if (row.local != nullptr) return std::nullopt;
-  if (auto error = row.spec->runs_script() ? check_script_arguments(command) : std::nullopt)
-    return error;
   const auto checked = kv::CheckedCommand::check(row.spec, command, Rules::newest());
   return checked.is_valid() ? std::nullopt : std::optional(checked.error());
 }

@@ -5,8 +5,6 @@
 #include <utility>
 
 #include "gateway/commands/config_commands.h"
-#include "service/request/checked_command.h"
-#include "service/request/reply.h"
 
 namespace steward::gateway {
 
@@ -23,26 +21,6 @@ std::string error_text(const Error& error, bool wrote) {
   return (unavailable ? "CLUSTERDOWN " : "ERR ") + error.message;
 }
 
-std::optional<kv::Value> version_error(const kv::CommandSpec& spec, const kv::Command& command,
-                                       const kv::Value& reply) {
-  if (!reply.has_error()) return std::nullopt;
-  const bool is_unknown = spec.feature
-                              ? reply.error() == "ERR " + kv::unknown_command_error(command)
-                              : reply.error() == kv::kSyntaxError;
-  if (!is_unknown || !kv::CheckedCommand(spec, command).form().is_newer) return std::nullopt;
-  const Rules needed = Rules::first_with(spec.feature.value_or(Feature::kExpiry));
-  kv::Value error;
-  const std::string start = spec.feature ? "ERR unknown command '" : "ERR unknown option of '";
-  const std::string unknown = spec.stands_for.empty()
-                                  ? start + command.args(0)
-                                  : "ERR Unknown option '" + Bytes(kEventsParameter);
-  kv::set_error(error, unknown + "': Steward supports it from cluster version " +
-                           std::to_string(needed.number()) +
-                           " on, and an operator raises the version with `steward rules --raise`");
-  return error;
-}
-
-// Servers and rules that do not tell it have no limit.
 kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memory>& memory,
                              const Bytes& keyspace_events) {
   kv::Value reply;

@@ -17,11 +17,6 @@ Error stops();
 // The error for a request without an answer. `wrote` says whether it had a write.
 std::string error_text(const Error& error, bool wrote);
 
-// The gateway has passed this command, so the cluster's version must be too old if the service
-// does not know it. Returns the error that says so.
-std::optional<kv::Value> version_error(const kv::CommandSpec& spec, const kv::Command& command,
-                                       const kv::Value& reply);
-
 // These add what only the cluster knows to the replies to CONFIG GET and INFO.
 kv::Value completed_settings(const Bytes& settings, const std::optional<kv::Memory>& memory,
                              const Bytes& keyspace_events);

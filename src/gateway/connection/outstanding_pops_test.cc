@@ -17,7 +17,6 @@ class LatePops : public kv::GuardedStoreTest, public connect::Backend {
   }
   void query(Bytes /*payload*/, bool /*packed*/, Sequence /*least*/, Callback /*done*/) override {}
   void await_signal(wire::SignalWait /*wait*/, Callback /*done*/) override {}
-  bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 

@@ -26,7 +26,6 @@ const Manner& manner_of(Packer::Kind kind, const connect::Backend& backend) {
 }  // namespace
 
 void Packer::add(Kind kind, Bytes payload, connect::Backend::Callback done) {
-  if (!backend_.takes_packs()) return send_alone(kind, std::move(payload), std::move(done));
   Line& line = lines_[kind];
   const std::size_t bytes = sizeof(std::uint32_t) + payload.size();
   const Manner& manner = manner_of(kind, backend_);

@@ -27,7 +27,6 @@ class PackerTest : public testing::Test, public connect::Backend {
     sent_.push_back({payload, packed, at, done});
   }
   void await_signal(wire::SignalWait /*wait*/, Callback /*done*/) override { ADD_FAILURE(); }
-  bool takes_packs() override { return takes_packs_; }
   bool is_wide() const override { return true; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 
@@ -40,7 +39,6 @@ class PackerTest : public testing::Test, public connect::Backend {
   boost::asio::io_context context_;
   AsioHost host_{context_};
   Sequence seen_ = 0;
-  bool takes_packs_ = true;
   std::shared_ptr<Packer> packer_ = std::make_shared<Packer>(host_, *this, seen_);
   std::deque<Sent> sent_;
   Told told_;
@@ -88,13 +86,6 @@ TEST_F(PackerTest, PacksAreBoundedAndLeaveAlthoughNoneIsAnswered) {
     parts += wire::parts_of(one.payload).size();
   }
   EXPECT_EQ(parts, 1000U);
-}
-
-TEST_F(PackerTest, UnderOlderRulesEachTravelsAlone) {
-  takes_packs_ = false;
-  for (const Bytes payload : {"a", "b"}) add(payload);
-  ASSERT_EQ(sent_.size(), 2U);
-  EXPECT_FALSE(sent_[0].packed || sent_[1].packed);
 }
 
 }  // namespace

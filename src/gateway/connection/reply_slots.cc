@@ -55,14 +55,11 @@ void ReplySlots::write(const Slot& slot, int command, const kv::Value& value) {
     case Slot::Kind::kCheck:
     case Slot::Kind::kWithheld:
       return;
+    case Slot::Kind::kService:
+      return write_value(value, slot.protocol, output_);
     case Slot::Kind::kWatch:
-    case Slot::Kind::kService: {
-      const kv::Command& asked = exchange_.request().commands(command);
-      const auto too_old = version_error(exchange_.spec_of(command), asked, value);
-      const kv::Value& answer = too_old ? *too_old : value;
-      if (slot.kind == Slot::Kind::kService) return write_value(answer, slot.protocol, output_);
-      return write_value(watched_.take(asked, answer), slot.protocol, output_);
-    }
+      return write_value(watched_.take(exchange_.request().commands(command), value), slot.protocol,
+                         output_);
     case Slot::Kind::kConfig:
       return write_value(
           value.has_error() ? value : completed_settings(slot.text, memory_, keyspace_events_),

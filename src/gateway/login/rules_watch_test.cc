@@ -21,7 +21,6 @@ class RulesWatchTest : public testing::Test, public connect::Backend {
     asked_ = "await " + std::to_string(wait.at_least);
     done_ = std::move(done);
   }
-  bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 

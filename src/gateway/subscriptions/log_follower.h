@@ -43,7 +43,6 @@ class LogFollower : public std::enable_shared_from_this<LogFollower> {
   bool suspend(Handle handle);
   std::uint64_t position() const { return follower_.position(); }
   bool is_idle() const { return follower_.is_idle(); }
-  bool shares_watches() const { return follower_.shares_watches(); }
 
   // When the latest registration or renewal that the cluster has answered was first sent. It is
   // meaningful once a handle is subscribed.

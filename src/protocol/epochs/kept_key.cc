@@ -14,8 +14,6 @@ RenewedShares RenewedShares::in(const wire::StatusReply& status,
   const bool is_finishing =
       status.refresh_phase() == "dealing" || status.refresh_phase() == "checking";
   const bool differ = std::max(status.share_epoch(), status.own_share_epoch()) > dealt.epoch();
-  if (!Rules(status.rules()).has(Feature::kChangeEndsRenewal))
-    return {differ, status.renewed_epoch() > 0};
   // A server in quarantine may have forgotten a renewal of this epoch, which a peer has missed.
   return {differ,
           status.renewed_epoch() > 0 || is_finishing || (differ && status.has_quarantine())};

@@ -53,19 +53,15 @@ TEST_F(KeptKey, AnAbsentSiteMayHaveRenewedItsShares) {
 TEST_F(KeptKey, TheDealsOfAnUnfinishedRenewalCount) {
   wire::StatusReply status;
   const crypto::SitePublicKey& dealt = *now_.keys->sites[1].site;
-  status.set_rules(9);
   status.set_refresh_phase("offering");
   EXPECT_FALSE(RenewedShares::in(status, dealt).have_deals);
   status.set_refresh_phase("checking");
   EXPECT_TRUE(RenewedShares::in(status, dealt).have_deals);
-  status.set_rules(8);
-  EXPECT_FALSE(RenewedShares::in(status, dealt).have_deals);
 }
 
 TEST_F(KeptKey, ARenewedShareInQuarantineMayComeFromForgottenDeals) {
   wire::StatusReply status;
   const crypto::SitePublicKey& dealt = *now_.keys->sites[1].site;
-  status.set_rules(9);
   status.mutable_quarantine();
   EXPECT_FALSE(RenewedShares::in(status, dealt).have_deals);
   status.set_own_share_epoch(dealt.epoch() + 1);

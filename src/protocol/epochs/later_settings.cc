@@ -15,20 +15,17 @@ namespace {
 
 struct LaterSetting {
   const char* name;
-  Feature feature;
   const char* comment;  // The value and a newline follow this text.
   // Every release must read the same value from any file, so a row never changes how it searches.
   std::optional<std::string> (*find)(const std::string& file, const std::string& comment);
 
-  // A setting is in use if older clients would refuse its value. `clear` gives it one that they
-  // accept.
+  // A setting is in use if its key cannot hold its value. `clear` gives it one that the key can.
   bool (*is_used)(const ClusterConfig&);
   void (*clear)(ClusterConfig&);
   std::string (*format)(const ClusterConfig&);
   Status (*parse)(const std::string& value, ClusterConfig&);
 
   const char* error_if_in_key;
-  const char* error_if_too_early;  // The feature's cluster version replaces the braces.
 };
 
 // Only a whole line counts, and "on" prevails over "off".
@@ -76,7 +73,6 @@ Status parse_refresh_interval(const std::string& value, ClusterConfig& config) {
 constexpr std::array kLaterSettings = {
     LaterSetting{
         .name = "epoch recovery",
-        .feature = Feature::kEpochRecovery,
         .comment = "# epoch recovery is ",
         .find = find_on_or_off,
         .is_used = [](const ClusterConfig& config) { return config.epoch_recovery; },
@@ -84,12 +80,9 @@ constexpr std::array kLaterSettings = {
         .format = format_epoch_recovery,
         .parse = parse_epoch_recovery,
         .error_if_in_key = R"(the signed key 'recovery' must be "automatic" or "strict")",
-        .error_if_too_early =
-            "epoch recovery needs cluster version {}: run `steward rules --raise` first",
     },
     LaterSetting{
         .name = "refresh_interval",
-        .feature = Feature::kRenewalInGlobalOrder,
         .comment = "\n# shares are renewed every ",
         .find = find_first_value,
         .is_used = renews_under_steward,
@@ -97,25 +90,14 @@ constexpr std::array kLaterSettings = {
         .format = format_refresh_interval,
         .parse = parse_refresh_interval,
         .error_if_in_key = "under wide steward, the signed key 'refresh_interval' must be 0s",
-        .error_if_too_early = "under wide steward, refresh_interval needs cluster version {}: set "
-                              "it to 0s, or run `steward rules --raise` first",
     },
 };
 
 Status check_later_setting(const LaterSetting& setting, const Epoch& now, const Epoch& next) {
-  const bool was_used = setting.is_used(now.config);
-  // A cluster whose first file had a setting too early may keep it, so that it can still change.
-  if (was_used == setting.is_used(next.config)) return {};
-  if (was_used) {
-    if (setting.find(next.listed.cluster_file(), setting.comment)) return {};
-    return bad_input(
-        fmt::format("the change drops {} without saying so: withdraw it, and make it again with "
-                    "the servers' release of steward",
-                    setting.name));
-  }
-  if (Rules(next.keys->rules).has(setting.feature)) return {};
-  return bad_input(fmt::format(fmt::runtime(setting.error_if_too_early),
-                               Rules::first_with(setting.feature).number()));
+  const bool is_dropped = setting.is_used(now.config) && !setting.is_used(next.config);
+  if (!is_dropped || setting.find(next.listed.cluster_file(), setting.comment)) return {};
+  return bad_input(fmt::format(
+      "the change drops {} without saying so: withdraw it, and make it again", setting.name));
 }
 
 }  // namespace
@@ -137,7 +119,7 @@ std::string signed_cluster_file(const ClusterConfig& config, const ClusterConfig
 Result<ClusterConfig> read_signed_cluster_file(const std::string& file) {
   const auto read = config::parse_cluster_file(file, "the new configuration");
   if (!read) return read.error();
-  // Earlier releases refuse that key, and all must agree on which links are valid.
+  // That key has never been part of the signed format.
   if (read->local.compression.has_value()) {
     return bad_input(
         "the new configuration has the key 'compression', which belongs only in a server's own "
@@ -165,7 +147,7 @@ std::optional<std::string> warning_about_recovery(const Epoch& epoch) {
   if (!epoch.config.epoch_recovery || Rules(epoch.keys->rules).has(needed)) return std::nullopt;
   return fmt::format(
       "epoch recovery has no effect before an epoch begins under cluster version {}: run `steward "
-      "rules --raise`, and then `steward cluster set recovery={}`",
+      "cluster set recovery={}`",
       Rules::first_with(needed).number(), epoch.config.strict_recovery ? "epoch-strict" : "epoch");
 }
 

@@ -1,8 +1,8 @@
-// How the chain records the settings that clients of release 0.3 would refuse.
+// How the signed format of the chain records the settings that were added after cluster version 7.
 //
-// In a signed cluster file, the key of such a setting keeps a value that those clients accept, and
-// a comment such as "# epoch recovery is on" gives the real one. An older command drops comments,
-// so the change that ends a setting must have the comment too, as in "# epoch recovery is off".
+// In a signed cluster file, the key of such a setting keeps a value of version 7, and a comment
+// such as "# epoch recovery is on" gives the real one. The change that ends a setting must have the
+// comment too, as in "# epoch recovery is off". Stored chains have this form, so it cannot change.
 // Each setting is one row in later_settings.cc. See docs/protocols/epochs.md#adding-a-feature.
 #pragma once
 
@@ -19,7 +19,7 @@ namespace steward::epochs {
 std::string signed_cluster_file(const ClusterConfig& config, const ClusterConfig* before);
 Result<ClusterConfig> read_signed_cluster_file(const std::string& file);
 
-// Fails if a change drops a setting without saying so, or chooses one in a version that lacks it.
+// Fails if a change drops a setting without saying so.
 Status check_later_settings(const Epoch& now, const Epoch& next);
 
 // Returns a warning if the configuration has epoch recovery, and this epoch's servers ignore it.

@@ -54,7 +54,6 @@ TEST(RecoverySetting, OnlyAChangeThatSaysSoEndsIt) {
 TEST(RecoverySetting, AnOlderClusterCanChooseItInTheFirstChangeAfterTheRaise) {
   ChangingCluster cluster(3, Rules::first_with(Feature::kReconfiguration));
   const wire::Configuration next = with_epoch_recovery(cluster, true);
-  EXPECT_TRUE(why_unsafe(cluster, next).ends_with("run `steward rules --raise` first"));
 
   const wire::Configuration raised = with_version(cluster.now(), next, Rules::newest()).value();
   EXPECT_EQ(why_unsafe(cluster, raised), "");
@@ -104,14 +103,7 @@ TEST(RenewalSetting, OnlyAChangeThatSaysSoEndsIt) {
   }
 }
 
-TEST(RenewalSetting, ItNeedsItsClusterVersion) {
-  const Rules older = Rules::first_with(Feature::kReconfiguration);
-  const Epoch now = renewing_epoch(WideProtocol::kPaxos, 90s, nullptr, older);
-  EXPECT_FALSE(check_later_settings(now, renewing_epoch(WideProtocol::kSteward, 90s, &now, older)));
-  EXPECT_TRUE(check_later_settings(now, renewing_epoch(WideProtocol::kSteward, 90s, &now)));
-}
-
-// The remaining tests pin what release 0.4 signs, reads and answers.
+// The remaining tests pin the signed format.
 ClusterConfig with_later_settings(bool has_epoch_recovery, Duration interval,
                                   WideProtocol wide = WideProtocol::kSteward) {
   ClusterConfig config = renewing_epoch(wide, interval, nullptr).config;
@@ -166,19 +158,13 @@ TEST(LaterSettings, RefusalsKeepTheirWordsAndTheirOrder) {
   const Rules older = Rules::first_with(Feature::kReconfiguration);
   const Epoch without = renewing_epoch(WideProtocol::kSteward, 0s, nullptr, older);
   Epoch with = renewing_epoch(WideProtocol::kSteward, 90s, nullptr, older);
-  const std::string silently =
-      " without saying so: withdraw it, and make it again with the servers' release of steward";
-  EXPECT_EQ(check_later_settings(without, with).error().message,
-            "under wide steward, refresh_interval needs cluster version 8: set it to 0s, or run "
-            "`steward rules --raise` first");
+  const std::string silently = " without saying so: withdraw it, and make it again";
   EXPECT_EQ(check_later_settings(with, without).error().message,
             "the change drops refresh_interval" + silently);
   EXPECT_EQ(read_signed_cluster_file(to_toml(with.config)).error().message,
             "under wide steward, the signed key 'refresh_interval' must be 0s");
 
   with.config.epoch_recovery = true;
-  EXPECT_EQ(check_later_settings(without, with).error().message,
-            "epoch recovery needs cluster version 8: run `steward rules --raise` first");
   EXPECT_EQ(check_later_settings(with, without).error().message,
             "the change drops epoch recovery" + silently);
   EXPECT_EQ(read_signed_cluster_file(to_toml(with.config)).error().message,

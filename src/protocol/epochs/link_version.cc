@@ -22,7 +22,7 @@ Error unknown_version(Rules version) {
 
 }  // namespace
 
-// Release 0.3 accepts any comment, so a malformed one is ignored here too.
+// A stored link may have any comment, so a malformed one is ignored.
 Rules version_after(const Epoch& now, const wire::Configuration& next) {
   const std::string& file = next.cluster_file();
   std::uint32_t stated = 0;
@@ -51,7 +51,13 @@ std::string version_obstacle(const std::optional<Proposal>& proposal, Rules vers
   if (stated.is(version)) return {};
   return "refuses a change for cluster version " + std::to_string(stated.number()) +
          " in a cluster of version " + std::to_string(version.number()) +
-         ": withdraw it, and make it again with the servers' release of steward";
+         ": withdraw it, and make it again";
+}
+
+Status check_copies_can_be_attested(const Epoch& epoch) {
+  if (Rules(epoch.keys->rules).has(Feature::kAttestedCopies)) return {};
+  return bad_input("its epoch began below cluster version " +
+                   std::to_string(Rules::first_with(Feature::kAttestedCopies).number()));
 }
 
 Status check_version_is_known(const Epoch& epoch) {

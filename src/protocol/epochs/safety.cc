@@ -3,13 +3,11 @@
 #include <algorithm>
 #include <string>
 
-#include "common/features.h"
 #include "config/rules.h"
 #include "crypto/ed25519.h"
 #include "crypto/key_files.h"
 #include "protocol/epochs/chain_size.h"
 #include "protocol/epochs/later_settings.h"
-#include "protocol/epochs/long_hosts.h"
 
 namespace steward::epochs {
 namespace {
@@ -28,17 +26,9 @@ Status check_settings(const ClusterConfig& now, const ClusterConfig& next) {
   return {};
 }
 
-Status check_accountability(const AccountabilityConfig& now, const Epoch& epoch) {
-  const AccountabilityConfig& next = epoch.config.accountability;
+Status check_accountability(const AccountabilityConfig& now, const AccountabilityConfig& next) {
   const bool resizes = next.history != now.history || next.memory_bytes != now.memory_bytes;
-  if (next.enabled == now.enabled && !resizes) return {};
-  if (!Rules(epoch.keys->rules).has(Feature::kChangeableAccountability)) {
-    return bad_input(
-        "the setting 'accountability' and its sizes can change from cluster version " +
-        std::to_string(Rules::first_with(Feature::kChangeableAccountability).number()) +
-        " on: run `steward rules --raise` first");
-  }
-  if (!now.enabled || !next.enabled) return {};
+  if (!resizes || !now.enabled || !next.enabled) return {};
   return bad_input(
       "'accountability_history' and 'accountability_memory' cannot change while the graph is kept: "
       "stop it, which erases it, and start it with the new sizes");
@@ -196,8 +186,8 @@ Status check_safety(const Chain& chain, const Proposal& proposal) {
   for (const Status& status :
        {check_settings(now.config, next.config), check_later_settings(now, next),
         check_keys_differ(next), check_members(chain, next), check_names(chain, next),
-        check_clients(now, next), check_chain_size(chain, proposal), check_long_hosts(next),
-        check_accountability(now.config.accountability, next)}) {
+        check_clients(now, next), check_chain_size(chain, proposal),
+        check_accountability(now.config.accountability, next.config.accountability)}) {
     if (!status) return status;
   }
   for (SiteId site = 0; site < next.config.sites.size(); ++site) {

@@ -59,7 +59,6 @@ ServerHost::ServerHost(ServerHostOptions options)
       operators_(options_.config, *options_.directory, options_.state_machine.get(),
                  options_.folder, telemetry_.losses()),
       heavy_keys_(options_.config),
-      old_clients_(options_.directory),
       readiness_(options_.check_next),
       votes_(options_.config, options_.self),
       from_servers_(replica::Admission::server_limits(), verifying_, loop_, kServersTimer),
@@ -133,7 +132,6 @@ Status ServerHost::open_links() {
     on_server_frame(from, std::move(frame));
   };
   callbacks.on_client_open = [this](net::ClientConnectionId id, const Bytes& key, auto reply_tag) {
-    old_clients_.on_open(id, key, steady_time());
     connections_.on_open(id, key, reply_tag);
   };
   callbacks.on_client_frame = [this](net::ClientConnectionId connection, const Bytes& key,
@@ -141,7 +139,6 @@ Status ServerHost::open_links() {
     on_client_frame(connection, key, std::move(frame));
   };
   callbacks.on_client_closed = [this](net::ClientConnectionId connection) {
-    old_clients_.on_closed(connection);
     connections_.on_closed(connection);
   };
   callbacks.on_answer = [this](const Bytes& member, Bytes frame) {
@@ -280,7 +277,6 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
 
 void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes& key,
                                  Bytes frame) {
-  old_clients_.on_frame(connection, frame);
   auto ticket = from_clients_.admit(key, frame.size());
   if (!ticket) return telemetry_.reject(counters::kRejectedClientFrame, "too many bytes waiting");
   const auto lane = replica::Admission::lane_of(key, frame);
@@ -554,7 +550,6 @@ void ServerHost::transmit(std::vector<step::Outgoing> sends) {
 void ServerHost::add_host_status(wire::StatusReply& status) {
   const Telemetry::Load load{from_servers_.bytes(), from_clients_.bytes(), heavy_keys_.pauses()};
   telemetry_.add_status(status, links_->stats(), load, Telemetry::Clock::now());
-  for (const std::string& name : old_clients_.names(steady_time())) status.add_old_clients(name);
   if (options_.is_frozen) status.set_silent("was started with --frozen");
   votes_.fill(status, steady_time());
   watch_.fill(status);

@@ -21,7 +21,6 @@
 #include "server/runtime/change_readiness.h"
 #include "server/runtime/client_connections.h"
 #include "server/runtime/inbox.h"
-#include "server/runtime/old_clients.h"
 #include "server/runtime/operator_requests.h"
 #include "server/runtime/protocol_loop.h"
 #include "server/runtime/server_host_options.h"
@@ -111,7 +110,6 @@ class ServerHost {
   Telemetry telemetry_;
   OperatorRequests operators_;
   replica::HeavyKeys heavy_keys_;
-  OldClients old_clients_;
   ChangeReadiness readiness_;
   ClientConnections connections_;
   VoteWatch votes_;

@@ -113,7 +113,7 @@ StuckWatch::Stuck StuckWatch::stuck() const {
   return found;
 }
 
-// Every command, also of an older release, counts a server as lost if `silent` is set.
+// Every command counts a server as lost if `silent` is set.
 void StuckWatch::fill(wire::StatusReply& status) const {
   const Stuck found = stuck();
   if (found.other == Duration(0)) return;
@@ -122,7 +122,6 @@ void StuckWatch::fill(wire::StatusReply& status) const {
   status.set_silent(std::string("is stuck in ") + wire::to_string(found.kind));
 }
 
-// Programs that do not know `stuck_us` still see that the server does not vote.
 std::optional<wire::StatusReply> StuckWatch::status(bool has_ended) const {
   const Stuck found = stuck();
   const Duration lasted = has_ended ? std::max(found.step, found.other) : found.step;

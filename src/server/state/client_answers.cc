@@ -90,9 +90,7 @@ void ClientAnswers::add_status(wire::StatusReply& status) const {
 
 void ClientAnswers::read(step::ConnectionId connection, const wire::Query& query,
                          std::optional<Sequence> horizon) {
-  if (!horizon || (query.linearizable() && !execution_.rules().has(Feature::kQuorumReads))) {
-    return box_.count(counters::kQuorumReadRefused);
-  }
+  if (!horizon) return box_.count(counters::kQuorumReadRefused);
   if (const auto wait = wire::SignalWait::of(query.id()); wait && wire::is_probe(query)) {
     signal_waiters_.add({connection, *wait});
     return answer_signals();

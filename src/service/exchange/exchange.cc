@@ -20,11 +20,12 @@ bool may_choose_at_random(const CommandSpec* spec) {
          spec->work == Work::kSearchOfSomeKeys || spec->runs_script();
 }
 
-// The servers' own texts cannot change, because programs of earlier releases compare them.
+// The servers' own texts cannot change, because a replay has to reproduce their results.
 void name_remedies(Response& response, bool is_transaction) {
   for (Value& reply : *response.mutable_values()) {
     if (!reply.has_error()) continue;
     Bytes& error = *reply.mutable_error();
+    correct_advice(error);
     if (error == kTooManyMembers || error == kSearchTooLong ||
         error.starts_with(script::kExceedsItsLimit) || (is_transaction && error == kTooMuchWork)) {
       error +=
@@ -35,6 +36,12 @@ void name_remedies(Response& response, bool is_transaction) {
 }
 
 }  // namespace
+
+void correct_advice(Bytes& error) {
+  if (!error.ends_with(kStillMoving.substr(kStillMoving.find("the state")))) return;
+  error.replace(error.rfind(':'), Bytes::npos,
+                ", which the servers finish by themselves: try again");
+}
 
 Bytes payload_of(const Request& request, const Route& route, audit::ReadTracker* reads) {
   return payload_of(request.SerializeAsString(), route, reads);

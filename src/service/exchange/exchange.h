@@ -105,4 +105,8 @@ Result<Response> response_in(
     const Result<Bytes>& result, bool is_tracked,
     const Error& if_senseless = bad_input("the servers' answer makes no sense"));
 
+// A replay has to reproduce the errors about a state that is still moving to disk, so they still
+// advise a command that no longer exists. This replaces that advice, and leaves other errors alone.
+void correct_advice(Bytes& error);
+
 }  // namespace steward::kv

@@ -142,5 +142,16 @@ TEST_F(ExchangeTest, ItWrapsTheRequestOnceAGraphHasStarted) {
   EXPECT_EQ(wrapper.service(), exchange_->request().SerializeAsString());
 }
 
+TEST(CorrectAdvice, NamesNoCommandForAStateThatIsStillMoving) {
+  Bytes error = "ERR in a script: " + Bytes(kStillMoving);
+  correct_advice(error);
+  EXPECT_EQ(error,
+            "ERR in a script: ERR the state is still moving to disk, which the servers finish by "
+            "themselves: try again");
+  error = "ERR syntax: error";
+  correct_advice(error);
+  EXPECT_EQ(error, "ERR syntax: error");
+}
+
 }  // namespace
 }  // namespace steward::kv

@@ -28,9 +28,7 @@ Result<MessagesResponse> response_in(const Result<Bytes>& result) {
   MessagesResponse inner;
   if (!response.ParseFromString(*result) || !response.has_messages() ||
       !inner.ParseFromString(response.messages())) {
-    return bad_input(
-        "Steward supports subscriptions from cluster version 8 on, and an operator raises the "
-        "version with `steward rules --raise`");
+    return bad_input("subscriptions need a cluster that runs the built-in key-value store");
   }
   return inner;
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "gateway/connection/common.h"
+#include "service/testing/each_part.h"
 #include "service/testing/new_store.h"
 #include "sim/gateways/socket.h"
 #include "sim/gateways/virtual_host.h"
@@ -26,18 +27,18 @@ class HoldingBackend final : public connect::Backend {
  public:
   explicit HoldingBackend(gateway::Host& host) : host_(host) {}
 
-  void submit(Bytes payload, bool /*packed*/, Callback done) override {
-    take({std::move(payload), std::move(done), true});
+  void submit(Bytes payload, bool packed, Callback done) override {
+    take({std::move(payload), std::move(done), true, packed});
   }
-  void submit_without_deadline(Bytes payload, bool /*packed*/, Callback done) override {
-    take({std::move(payload), std::move(done), false});
+  void submit_without_deadline(Bytes payload, bool packed, Callback done) override {
+    take({std::move(payload), std::move(done), false, packed});
   }
-  void query(Bytes payload, bool /*packed*/, Sequence /*least*/, Callback done) override {
-    host_.post(
-        std::bind_front(done, connect::Answer{sequence_, store_.query_from("gateway", payload)}));
+  void query(Bytes payload, bool packed, Sequence /*least*/, Callback done) override {
+    const auto read = [this](BytesView part) { return store_.query_from("gateway", part); };
+    const Bytes result = kv::execute_each_part(payload, packed, read);
+    host_.post(std::bind_front(done, connect::Answer{sequence_, result}));
   }
   void await_signal(wire::SignalWait /*wait*/, Callback /*done*/) override {}
-  bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 
@@ -61,11 +62,13 @@ class HoldingBackend final : public connect::Backend {
     Bytes payload;
     Callback done;
     bool has_deadline;
+    bool is_packed;
   };
 
   void take(Update update) {
     if (is_holding_) return held_.push_back(std::move(update));
-    const Bytes result = store_.apply_from({"gateway", {}}, update.payload);
+    const auto apply = [this](BytesView part) { return store_.apply_from({"gateway", {}}, part); };
+    const Bytes result = kv::execute_each_part(update.payload, update.is_packed, apply);
     host_.post(std::bind_front(update.done, connect::Answer{++sequence_, result}));
   }
 

@@ -51,7 +51,6 @@ class LaggingBackend final : public connect::Backend {
   }
   bool tries_quorum_reads() override { return routes_.empty(); }
   void await_signal(wire::SignalWait /*wait*/, Callback /*done*/) override {}
-  bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 

@@ -14,7 +14,8 @@ namespace steward::sim {
 
 bool says_nothing_was_done(BytesView error) {
   return error.starts_with("CLUSTERDOWN ") || error.starts_with("TRYAGAIN ") ||
-         error.find(kv::kTooMuchWork) != BytesView::npos || error.ends_with(kv::kStillMoving);
+         error.find(kv::kTooMuchWork) != BytesView::npos ||
+         error.find("still moving to disk") != BytesView::npos;
 }
 
 RedisUser::RedisUser(GatewayProcess& process, std::string name, Random random)

@@ -32,7 +32,6 @@ class SiteBackend final : public connect::Backend {
                           Callback done) override;
   bool tries_quorum_reads() override { return clients_.tries_quorum_reads(); }
   void await_signal(wire::SignalWait wait, Callback done) override;
-  bool takes_packs() override { return clients_.takes_packs(); }
   bool is_wide() const override { return clients_.config().sites.size() > 1; }
   std::optional<bool> keeps_graph() const override {
     return clients_.config().accountability.enabled;

@@ -272,7 +272,7 @@ void SiteClients::ask(std::size_t index) {
   // Spread evenly, with no need for chance.
   user.reading = user.operations * workload_.read_percent / 100 !=
                  (user.operations - 1) * workload_.read_percent / 100;
-  // Every fourth user keeps to the form with which it began, like a gateway of release 0.3.
+  // Every fourth user keeps to the form with which it began, as the logs of release 0.3 show it.
   const ClusterConfig& believed =
       follows_graph(index) ? watch_.chain().current().config : env_.config;
   user.is_tracked = believed.accountability.enabled;
@@ -288,7 +288,6 @@ void SiteClients::ask(std::size_t index) {
   client::Output output;
   if (user.reading && workload_.reads_linearizably) {
     user.floors = env_.checker.counter_floors();
-    if (!client.rules().has(Feature::kQuorumReads)) client.probe(output);
     client.query_linearizable(user.payload, user.seen, index, workload_.deadline, output);
   } else if (user.reading) {
     client.query(user.payload, user.seen, index, workload_.deadline, output);
@@ -300,7 +299,7 @@ void SiteClients::ask(std::size_t index) {
 
 Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update) {
   if (!users_[user].is_tracked) {
-    // Until a graph has been stopped, all users send the untracked requests of release 0.3.
+    // Until a graph has been stopped, no user says that it can track.
     const auto had_graph = [](const auto& epoch) { return epoch->config.accountability.enabled; };
     kv::Request flag;
     flag.set_can_track(follows_graph(user) &&
@@ -383,17 +382,8 @@ void SiteClients::request(Request request, Completed completed) {
   perform(client, std::move(output));
 }
 
-bool SiteClients::tries_quorum_reads() {
-  return config().sites.size() == 1 && believes_in(Feature::kQuorumReads) &&
-         client().tries_quorum_reads();
-}
-
-bool SiteClients::believes_in(Feature feature) {
-  if (client().rules().has(feature)) return true;
-  client::Output output;
-  clients_.front().probe(output);
-  perform(clients_.front(), std::move(output));
-  return false;
+bool SiteClients::tries_quorum_reads() const {
+  return config().sites.size() == 1 && client().tries_quorum_reads();
 }
 
 void SiteClients::submit_as(std::size_t writer, Bytes payload, Duration deadline, Done done) {

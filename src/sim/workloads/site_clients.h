@@ -99,8 +99,7 @@ class SiteClients {
     bool is_ordered_read = false;
   };
   void request(Request request, Completed completed);
-  bool takes_packs() { return believes_in(Feature::kPacks); }
-  bool tries_quorum_reads();
+  bool tries_quorum_reads() const;
   void await_signal(wire::SignalWait wait, Completed completed);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
   struct WaitingRequest {
@@ -168,7 +167,6 @@ class SiteClients {
   void order_completed(const client::Completion& completion);
   void check_read(const User& user, const Bytes& result, Sequence sequence);
   void check_linearizable(const User& user, const kv::Response& response);
-  bool believes_in(Feature feature);
   void perform(client::Client& client, client::Output output);
 
   const SiteId site_;

@@ -104,7 +104,6 @@ class StoreBackend final : public connect::Backend {
     });
   }
   void await_signal(wire::SignalWait /*wait*/, Callback /*done*/) override { ADD_FAILURE(); }
-  bool takes_packs() override { return false; }
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -29,6 +30,13 @@ inline epochs::Epoch epoch_of(ClusterConfig config) {
     add(config.sites[id].executors, of_site.executors);
   }
   return {0, std::move(config), std::move(keys), {}};
+}
+
+inline epochs::Epoch begun_at_version(std::uint32_t version, epochs::Epoch epoch) {
+  auto keys = std::make_shared<crypto::KeyDirectory>(*epoch.keys);
+  keys->rules = version;
+  epoch.keys = std::move(keys);
+  return epoch;
 }
 
 // Returns the next epoch, in which the later servers of that site have moved up.

@@ -1,5 +1,6 @@
 #include "server/state/backup/restore_steps.h"
 
+#include <string>
 #include <utility>
 
 #include "server/state/backup/restore.h"
@@ -11,6 +12,15 @@ namespace {
 constexpr std::size_t kBytesBesideContent = 48;  // of a record or piece in a step, at most
 
 }  // namespace
+
+Status check_snapshot_version(Rules version) {
+  if (!version.is_known()) return bad_input("the snapshot needs a newer release of Steward");
+  if (version.has(Feature::kRestore)) return {};
+  return bad_input("a state below cluster version " +
+                   std::to_string(Rules::first_with(Feature::kRestore).number()) +
+                   " has no snapshots: copy the data directory of a stopped server instead, or "
+                   "save its keys with `steward backup --data`");
+}
 
 RestoreSteps::RestoreSteps(const crypto::Digest& snapshot, Bytes hash_key, std::size_t step_bytes)
     : step_bytes_(step_bytes), id_(snapshot.str()), hash_key_(std::move(hash_key)) {

@@ -4,10 +4,15 @@
 
 #include <deque>
 
+#include "common/features.h"
+#include "common/result.h"
 #include "server/state/backup/snapshot_walk.h"
 #include "wire/restore.pb.h"
 
 namespace steward::state {
+
+// Fails unless a state of this cluster version can be a snapshot that this program restores.
+Status check_snapshot_version(Rules version);
 
 class RestoreSteps {
  public:
