@@ -9,7 +9,7 @@ import threading
 import time
 import unittest
 
-from cluster_case import PATIENCE_S, ClusterCase, ClusterError, wait_for
+from cluster_case import PATIENCE_S, ClusterCase, wait_for
 
 
 class Program:

@@ -5,7 +5,7 @@ import re
 import signal
 import unittest
 
-from cluster_case import ClusterError, wait_for
+from cluster_case import wait_for
 from message_case import MessageCase
 
 
