@@ -50,7 +50,7 @@ inline Update renewal_update(BytesView server, std::uint64_t timestamp, BytesVie
   return update;
 }
 
-// A probe asks where a server stands, and nothing of the service. To older programs it is a read.
+// A probe asks where a server stands, and nothing of the service.
 inline constexpr std::uint64_t kProbeIds = std::uint64_t{1} << 63;  // and above
 // This probe only asks for the server's epoch.
 inline constexpr std::uint64_t kEpochProbeId = ~std::uint64_t{0};

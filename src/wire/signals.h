@@ -1,7 +1,6 @@
 // A signal is a number in the replicated state that only grows, and for which a client can wait
 // without polling (docs/protocols/messages.md#signals). The request is a probe whose id says what
-// it waits for. A server of an earlier release answers it at once and without a result, which
-// stands for 0.
+// it waits for.
 #pragma once
 
 #include <cstdint>
