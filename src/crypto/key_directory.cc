@@ -98,11 +98,18 @@ bool KeyDirectory::is_reader(BytesView public_key) const {
 }
 
 std::string KeyDirectory::with_names(std::string line) const {
+  const auto replace = [&line](BytesView key, const std::string& name) {
+    const std::string hex = to_hex(key);
+    for (auto at = line.find(hex); at != std::string::npos; at = line.find(hex, at + name.size())) {
+      line.replace(at, hex.size(), name);
+    }
+  };
   for (std::size_t i = 0; i < std::min(clients.size(), client_names.size()); ++i) {
-    const std::string key = to_hex(clients[i]);
-    const std::string& name = client_names[i];
-    for (auto at = line.find(key); at != std::string::npos; at = line.find(key, at + name.size())) {
-      line.replace(at, key.size(), name);
+    replace(clients[i], client_names[i]);
+  }
+  for (SiteId site = 0; site < sites.size(); ++site) {
+    for (ServerIndex server = 0; server < sites[site].members(); ++server) {
+      replace(sites[site].member(server), "server " + to_string(ServerId{site, server}));
     }
   }
   return line;

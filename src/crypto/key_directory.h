@@ -63,7 +63,8 @@ struct KeyDirectory {
   std::string client_name(std::size_t index) const {
     return index < client_names.size() ? client_names[index] : "client-" + std::to_string(index);
   }
-  // Replaces the hexadecimal key of each client that has a name by that name.
+  // Replaces the hexadecimal key of each client that has a name by that name, and that of each
+  // server by its number.
   std::string with_names(std::string line) const;
 };
 
