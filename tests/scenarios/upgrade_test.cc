@@ -22,12 +22,12 @@ class UpgradedCluster : public Reconfiguration {
   }
   wire::StatusReply status(ServerId server) { return world_->machine(server).server().status(); }
   bool is_marked(ServerId server) {
-    return world_->machine(server).disk().required_rules() == kNewestRules;
+    return Rules(world_->machine(server).disk().required_rules()).is(Rules::newest());
   }
   bool all_are_raised() {
     return within(30s, [this] {
       return std::ranges::all_of(world_->machines(), [this](const auto& one) {
-        return !one.second->running() || status(one.first).rules() == kNewestRules;
+        return !one.second->running() || Rules(status(one.first).rules()).is(Rules::newest());
       });
     });
   }

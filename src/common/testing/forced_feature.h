@@ -1,5 +1,6 @@
-// Gives a feature to every cluster version, as if its gate had been deleted. A recorded log that needs
-// the gate then has other results. No other thread may ask for features while one is made or ends.
+// Gives a feature to every cluster version, as if its gate had been deleted. A recorded log that
+// needs the gate then has other results. No other thread may ask for features while one is made or
+// ends.
 #pragma once
 
 #include "common/features.h"

@@ -205,7 +205,7 @@ TEST_F(VerifierTest, BatchesAreCheckedBeforeTheyAreVotedFor) {
     signed_order.set_signature(
         server.sign(wire::client_statement(keys_.domain, signed_order.update())));
     event.set_client_update(signed_order.SerializeAsString());
-    EXPECT_EQ(proposal(event) == "accepted", version == kNewestRules) << version;
+    EXPECT_EQ(proposal(event) == "accepted", Rules(version).is(Rules::newest())) << version;
   }
   *event.mutable_site_data() = site_data(1, {acknowledgement()});
   EXPECT_EQ(proposal(event), "accepted");
