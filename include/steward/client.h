@@ -125,14 +125,14 @@ class Client {
   //
   // `from` is a position of an earlier watch of this client's key on this prefix, in any process.
   // A key may have 1,024 registrations, among which an abandoned one counts for about 20 s. The
-  // watches of a client share one. A watch has its own while it catches up from a position, and
-  // below cluster version 9. Watches that share one also fall behind the log together.
+  // watches of a client share one. A watch has its own while it catches up from a position.
+  // Watches that share one also fall behind the log together.
   // The first two errors can also end a watch:
   //   kNotFound     changes are lost (LOST): watch without a position, and read the keys again
   //   kPermission   the key is disabled, or its rule does not allow GET on all of the prefix
   //   kUnavailable  the deadline has passed
-  //   kBadInput     the prefix exceeds 256 bytes, the key has too many watches, the cluster's
-  //                 version is below 8, or the caller is a callback
+  //   kBadInput     the prefix exceeds 256 bytes, the key has too many watches, or the caller is a
+  //                 callback
   Result<Watch> watch(Bytes prefix, Watch::Callback callback,
                       std::optional<std::uint64_t> from = std::nullopt);
 

@@ -105,8 +105,7 @@ struct TimeoutConfig {
   Duration fair{10'000'000};     // T_fair: one that passes over a client or a link for so long, too
   Duration wide_view_change{0};  // the same of a leader site; 0: see wide_view_change()
   Duration wide_view_change_cap{60'000'000};
-  // Below cluster version 8, the servers of a pbft site take turns as its leader unless this is 0.
-  // Later versions ignore it, and replace a leader when it is slow.
+  // It has no effect, and remains because signed chains can contain it.
   Duration leader_term{0};
 };
 
@@ -153,7 +152,7 @@ struct ClusterConfig {
   // Under wide pbft: clients talk to all sites, and accept only what F+1 of them have answered.
   bool cross_site_answers = false;
   // Whether a site that may have forgotten a promise votes again only in the next epoch. It needs
-  // cluster version 8 and several sites.
+  // several sites.
   bool epoch_recovery = false;
 
   // Among the sites.

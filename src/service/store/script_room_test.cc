@@ -23,8 +23,8 @@ struct OrdinaryScript {
   BytesView source;
   int in_version_7;
   int in_version_8;
-  // It is given only where the newest version has less room than version 7. `steward rules` and
-  // docs/changing.md must name each such loss.
+  // It is given only where the newest version has less room than version 7. The table in
+  // docs/redis.md#how-much-a-script-can-do must have each such size.
   std::optional<int> reduced_to = std::nullopt;
 };
 
