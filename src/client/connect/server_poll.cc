@@ -12,6 +12,12 @@ constexpr Duration kFollowTimeout = 2s;
 // A server that floods the connection always has something ready.
 constexpr int kMostReadyHandlers = 1024;
 
+// A long chain comes in several answers, so one that was meant for an earlier request may end just
+// before the links that this request asks for.
+bool is_late(const wire::EpochReply& reply, const wire::EpochRequest& request) {
+  return !reply.links().empty() && reply.first_link() < request.epoch();
+}
+
 }  // namespace
 
 ServerPoll::ServerPoll(const crypto::Ed25519Signer& key, const PollOptions& options)
@@ -30,8 +36,8 @@ ServerPoll::Answers ServerPoll::ask(const Members& members, const wire::ClientMe
   context_->restart();
   context_->poll();  // It drops late answers, and connections that have been closed meanwhile.
   send(members, question, [&question](const epochs::Member&, const wire::ClientMessage& message) {
-    if (question.has_query()) return message.query_reply().id() == question.query().id();
-    return question.has_status_request() ? message.has_status_reply() : message.has_epoch_reply();
+    if (question.has_status_request()) return message.has_status_reply();
+    return message.has_epoch_reply() && !is_late(message.epoch_reply(), question.epoch_request());
   });
   wait(Clock::now() + timeout, [&] { return has_heard_all() || (is_enough && is_enough()); });
   Answers answers;

@@ -87,6 +87,24 @@ TEST_F(ServerPollTest, AskReturnsTheAnswersOfThoseThatRunAndReusesItsConnection)
   EXPECT_EQ(server_.clients_closed(), 0);
 }
 
+TEST_F(ServerPollTest, TheLinksForAnEarlierRequestAreNoAnswer) {
+  open({}, {});
+  [[maybe_unused]] const auto answering = std::async(std::launch::async, [this] {
+    if (!net::eventually([this] { return !server_.client_frames().empty(); })) return;
+    for (const std::uint32_t first_link : {0U, 1U}) {
+      wire::ClientMessage message;
+      message.mutable_epoch_reply()->set_first_link(first_link);
+      message.mutable_epoch_reply()->add_links();
+      reply(server_, message);
+    }
+  });
+  wire::EpochRequest request;
+  request.set_epoch(1);
+  const auto replies = poll_->ask({first_}, request, kLongWait);
+  ASSERT_EQ(replies.size(), 1U);
+  EXPECT_EQ(replies.at(first_.key).first_link(), 1U);
+}
+
 TEST_F(ServerPollTest, ASilentServerHasNeitherAnswerNorFailureAndAnAbsentOneHasItsReason) {
   open({}, {first_, second_});
   send({first_, second_});
