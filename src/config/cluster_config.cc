@@ -61,7 +61,6 @@ std::string recovery_toml(const ClusterConfig& config) {
 std::string tuning_toml(const ClusterConfig& config) {
   const TimeoutConfig& t = config.timeouts;
   const OrderingConfig& o = config.ordering;
-  // Earlier releases refuse this key.
   const std::string term =
       t.leader_term == Duration(0)
           ? ""
@@ -153,7 +152,6 @@ std::string to_toml(const ClusterConfig& config) {
           "accountability = {}\naccountability_history = {}\naccountability_memory = \"{}\"\n",
           config.accountability.enabled, config.accountability.history,
           format_size(config.accountability.memory_bytes));
-  // Earlier releases refuse these keys.
   out += recovery_toml(config);
   if (config.cross_site_answers) out += "cross_site_answers = true\n";
   for (const SiteConfig& site : config.sites) out += site_toml(site);

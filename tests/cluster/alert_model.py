@@ -49,15 +49,13 @@ class Model:
     """A healthy, idle cluster of sites a, b, c and d. The instance of a server is its first number,
     such as "0.2", and that of a gateway is its site.
 
-    `numbers` has the servers whose number has changed since. The processes in `old` are of release
-    0.3, which exports no names or epochs. `target_names` is false for a targets file of 0.3, and
-    `stale` has further labels that the targets file gets wrong."""
+    `numbers` has the servers whose number has changed since. `target_names` is false for a targets
+    file of 0.3, and `stale` has further labels that the targets file gets wrong."""
 
     def __init__(self, sites: Sequence[Site] = (PBFT, PAXOS, TRUSTED), quorum: int = 2,
-                 witnesses: int = 1, *, numbers: Labels | None = None, old: str = "",
+                 witnesses: int = 1, *, numbers: Labels | None = None,
                  target_names: bool = True, stale: dict[str, Labels] | None = None) -> None:
         self.numbers = numbers or {}
-        self.old = old.split()
         self.step_minutes = 1
         self.targets: dict[str, Labels] = {}
         self.series: dict[str, dict[str, str]] = {}
@@ -67,9 +65,8 @@ class Model:
             for index, role in enumerate(roles):
                 one = f"{number}.{index}"
                 labels = {"site": site, "role": role, "server": one}
-                own = labels | {"server": self.numbers.get(one, one)}
-                if one not in self.old:
-                    own |= {"name": name_of(one), "address": address_of(one)}
+                own = labels | {"server": self.numbers.get(one, one), "name": name_of(one),
+                                "address": address_of(one)}
                 if target_names:
                     labels["name"] = name_of(one)
                 self.add_target(one, labels | (stale or {}).get(one, {}), own)
@@ -86,17 +83,14 @@ class Model:
             for role, sizes in groups.items():
                 for name, value in zip(("members", "quorum", "witnesses"), sizes):
                     self.set(self.servers, f"config_{name}", value, for_site=site, for_role=role)
-        new = " ".join(one for one in self.servers.split() if one not in self.old)
         for member in self.servers.split():
-            self.about(member, new, "member_info", 1)
+            self.about(member, self.servers, "member_info", 1)
 
     def add_target(self, one: str, labels: Labels, own: Labels) -> None:
         self.targets[one] = {"job": "steward", "cluster": "x", "instance": one, **labels}
         self.series[one] = {selector("up", self.targets[one]): f"1x{MINUTES}"}
         self.set(one, "info", 1, **{f"own_{key}": value for key, value in own.items()})
-        self.set(one, "ready", 1).set(one, "start_time_seconds", 0)
-        if one not in self.old:
-            self.set(one, "epoch", 1)
+        self.set(one, "ready", 1).set(one, "start_time_seconds", 0).set(one, "epoch", 1)
 
     def add_member(self, one: str, role: str) -> None:
         values: dict[str, int | str] = {
@@ -127,12 +121,7 @@ class Model:
     def about(self, member: str, instances: str, metric: str, values: int | str, /,
               **labels: str) -> Self:
         """Sets a series that is about another server. `labels` replace the true ones."""
-        for one in instances.split():
-            true = self.peer_labels(member)
-            if one in self.old:
-                del true["peer_name"], true["peer_address"]
-            self.set(one, metric, values, **(true | labels))
-        return self
+        return self.set(instances, metric, values, **(self.peer_labels(member) | labels))
 
     def drop(self, instances: str, part: str) -> Self:
         for one in instances.split():

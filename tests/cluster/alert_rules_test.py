@@ -293,18 +293,11 @@ class Naming(PromtoolCase):
                  "0.3", "stuck_seconds", 61, name=name_of("0.2")),
              ("ServerStuck", {"instance": "0.3"})))
 
-    def test_alerts_fire_during_an_upgrade_from_0_3(self):
-        def all_faults(old):
-            return self.site(old=old).about("0.3", "0.0 0.1", *self.EVIDENCE).about(
-                "0.3", "0.0 0.1", *self.SLOW, held_role="leader").about("0.3", "a", *self.WRONG)
-
-        unnamed = [("EvidenceAgainstServer", {}), ("ReplacedForSlowness", {}),
-                   ("WrongAnswers", {"instance": "a"})]
+    def test_slowness_and_wrong_answers_follow_the_name_too(self):
+        model = self.site().about("0.3", "0.0 0.1", *self.SLOW, held_role="leader").about(
+            "0.3", "a", *self.WRONG)
         named = self.GUILTY | {"peer": "0.2"}
-        self.check(("nothing is upgraded", all_faults("0.0 0.1 0.2 0.3 a"), *unnamed),
-                   ("one witness is upgraded", all_faults("0.1 a"), *unnamed),
-                   ("the witnesses are upgraded", all_faults("0.2 0.3"),
-                    ("EvidenceAgainstServer", self.GUILTY), ("ReplacedForSlowness", named),
+        self.check(("shifted numbers", model, ("ReplacedForSlowness", named),
                     ("WrongAnswers", named | {"instance": "a"})))
 
     def test_a_new_server_inherits_no_alert(self):

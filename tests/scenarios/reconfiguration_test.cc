@@ -251,25 +251,6 @@ TEST_F(Reconfiguration, NoServerIsReadyWhoseServiceCannotHaveTheReadOnlyClients)
   }));
 }
 
-TEST_F(Reconfiguration, AJoiningServerIsNotReadyForAClusterVersionThatItDoesNotKnow) {
-  make(test_cluster(1, 3, LocalProtocol::kTrusted));
-  Bytes joining;
-  world_->reconfigurer().change([&joining](epochs::Draft& draft, const auto& new_key) {
-    joining = new_key();
-    draft.replace_server({0, 0}, joining, {});
-  });
-  ASSERT_TRUE(within(
-      5s, [&] { return world_->cluster().has_host(joining); }, 1ms));
-  wire::EpochRequest request;
-  request.set_ready_at(1);
-  request.set_rules(kNewestRules + 1);
-  const auto said = std::make_shared<wire::Readiness>();
-  world_->epoch_driver().ask_as_client(
-      0, joining, request, [said](const wire::EpochReply& reply) { *said = reply.readiness(); });
-  world_->run_for(10ms);
-  EXPECT_TRUE(said->obstacle().starts_with("runs a release that does not know"));
-}
-
 TEST_F(Reconfiguration, ADisabledClientNeitherWritesNorMakesALeaderLookSlow) {
   WorldOptions options;
   options.bad_clients = 1;

@@ -52,7 +52,7 @@ class ServerStatus:
         self.site_silent = fields["site_silent"]
         self.peers = fields["peers"]
         self.transfer = fields["transfer"]
-        self.records = fields.get("records")  # programs of earlier releases do not tell
+        self.records = fields.get("records")
         self.graph = fields.get("graph")  # where there is accountability
 
     def connected(self):

@@ -163,7 +163,6 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
   if (wire::is_probe(query)) {
     reply->set_next_session(execution_.sessions().table().next_session(query.client()));
     reply->set_epoch(epoch_);
-    reply->set_rules(execution_.rules().number());
   } else {
     Bytes result = execution_.service().read(query.client(), query.payload(), query.packed());
     reply->set_result(query.in_brief() ? wire::brief_of(result) : std::move(result));

@@ -282,7 +282,6 @@ void Node::on_query(step::ConnectionId connection, const wire::Query& query) {
   wire::QueryReply& reply = *answer.message.mutable_query_reply();
   reply.set_id(query.id());
   reply.set_epoch(exchange_.chain().current().number);
-  reply.set_rules(table_.rules().number());
   box_.output().to_clients.push_back(std::move(answer));
 }
 

@@ -15,7 +15,7 @@ class Permissions : public GuardedStoreTest {
     set_rule(true, "gateway", "+@all ~own:* %R~read:* %W~write:* &own:*");
   }
 
-  // A gateway of 0.4 sends no login for the user "default", but always sets this field.
+  // A gateway sends no login for the user "default", but always sets this field.
   Response search(const Lines& lines) {
     Request request = request_of_lines(lines);
     request.set_heeds_own_time(true);
@@ -155,15 +155,11 @@ TEST_F(Permissions, ASenderThatPredatesThemGetsNoFilteredSearch) {
   EXPECT_EQ(run("operator", "KEYS *"), "NOPERM");
 }
 
-TEST_F(Permissions, Version8RefusesAnOldSendersFilteredSearchOnlyIfItIsUnordered) {
+TEST_F(Permissions, Version8ExecutesAnOldSendersFilteredSearch) {
   store_ = new_store(Rules(8));
   run("operator", "MSET secret 1 own:a 1");
   set_rule(false, "default", "resetkeys ~own:*");
   EXPECT_EQ(run("gateway", "KEYS *"), "own:a");
-  Request request = request_of_lines({"KEYS *"});
-  EXPECT_EQ(unordered(request), "NOPERM");
-  request.set_heeds_own_time(true);
-  EXPECT_EQ(unordered(request), "own:a");
 }
 
 TEST_F(Permissions, ARefusalUndoesItsTransactionOrScript) {

@@ -172,8 +172,6 @@ Bytes KvStore::query_keys_of(const KvStore& data, BytesView client,
                   .refusals = &refusals,
                   .broker = parts_.broker ? &*parts_.broker : nullptr,
                   .work_factor = keys().work_factor()};
-  // A query changes no state, so servers of different releases may answer it differently.
-  if (predates_permissions(request)) setting.permit.demand_complete_searches();
   cost_ = run_query(data.keys(), parsed.checked(data.rules_), setting, response);
   if (request.wants_memory()) tell_settings(data.keys(), response);
   return response.SerializeAsString();

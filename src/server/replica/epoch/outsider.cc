@@ -95,9 +95,6 @@ void Outsider::on_request(step::ConnectionId connection, const verify::EpochAske
     reply.mutable_part()->set_sequence(asked.request.part().sequence());
     reply.mutable_part()->set_number(asked.request.part().number());
     reply.mutable_part()->set_lacking(true);
-  } else if (!Rules(asked.request.rules()).is_known()) {
-    reply.mutable_readiness()->set_obstacle("runs a release that does not know cluster version " +
-                                            std::to_string(asked.request.rules()));
   } else if (asked.request.ready_at() > 0 && epoch().keys->is_operator(asker->key)) {
     add_readiness(asked.request, reply);
     // It has no state of its own, so it relies on the version that the operator has seen.
@@ -172,7 +169,7 @@ wire::StatusReply Outsider::status() {
   reply.set_site(box_.self().site);
   reply.set_server(box_.self().server);
   reply.set_epoch(epoch().number);
-  reply.set_rules(Rules::first_with(Feature::kReconfiguration).number());
+  reply.set_rules(epoch().keys->rules);
   reply.set_change_is_pending(!is_removed_);
   reply.set_silent(is_removed_ ? "has been removed from the cluster" : "waits to join the cluster");
   return reply;
