@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 
 #include "protocol/agreement/progress_watch.h"
@@ -184,14 +185,14 @@ TEST(JointChange, APaxosSiteBetweenViewsJoinsOneThatGivesUpTheNewView) {
   EXPECT_EQ(peer.view(), 2U);
 }
 
-TEST(JointChange, BeforeTheRaiseAServerFollowsAgreementAndASiteIgnoresIt) {
-  for (const bool is_site : {false, true}) {
-    JointPeer peer(Protocol::kPbft, is_site);
-    peer.core().set_rules(Rules::first_with(Feature::kPace));
+TEST(JointChange, ASiteIgnoresAgreementBelowVersion9) {
+  for (const std::uint32_t version : {8U, 9U}) {
+    JointPeer peer(Protocol::kPbft, true);
+    peer.core().set_rules(Rules(version));
     peer.hear_agreement(0);
     EXPECT_EQ(peer.view(), 0U);
     peer.hear_agreement(1);
-    EXPECT_EQ(peer.view(), is_site ? 0U : 1U);
+    EXPECT_EQ(peer.view(), version == 8 ? 0U : 1U);
   }
 }
 

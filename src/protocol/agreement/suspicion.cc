@@ -84,9 +84,7 @@ void Suspicion::on_status(PeerId peer, const wire::Status& status) {
   } else {
     suspecting_.erase(peer);
   }
-  // The core of a site is replicated state, which servers of older releases must compute alike.
-  const bool keeps_agreement = leaves_jointly_ || !options_.asks_first;
-  if (keeps_agreement && status.agreed_view() > view_.number()) {
+  if (leaves_jointly_ && status.agreed_view() > view_.number()) {
     agreed_[peer] = std::max<View>(agreed_[peer], status.agreed_view());
   }
 }
@@ -193,10 +191,6 @@ View Suspicion::decided_view() const {
     return view_.number() + 1;
   }
   if (leaves_jointly_) return quorums.byzantine ? complaints().to_leave_for() : agreed_view();
-  // A server that has missed the raise cannot agree, and the others may need it for their quorum.
-  if (!options_.asks_first) {
-    return agreed_.empty() ? 0 : complaints().backed_by_correct_peer(Complaints::kAgrees);
-  }
   const bool is_shared =
       suspects_until_ && view_.installed() && complaints().to_agree_on() > view_.number();
   return is_shared ? view_.number() + 1 : 0;
