@@ -83,11 +83,12 @@ class PaceIsCalm : public PaceCase {
     return options;
   }
 
+  // `unpaced_rate` is what rate_in() gave in release 0.5 at cluster version 7, which had no pace.
   void expect_calm_under_load(const ClusterConfig& config, const WorldOptions& options,
-                              Duration time) {
+                              Duration time, double unpaced_rate) {
     begin(config, options);
     run(600ms);
-    EXPECT_FALSE(latencies_in(time).empty());
+    EXPECT_GE(rate_in(time), 0.95 * unpaced_rate);
     expect_calm();
   }
 
@@ -145,11 +146,11 @@ class PaceIsCalm : public PaceCase {
 };
 
 TEST_F(PaceIsCalm, WithSlowDisksInOneSite) {
-  expect_calm_under_load(test_cluster(1, 4), with_slow_disks(), 8s);
+  expect_calm_under_load(test_cluster(1, 4), with_slow_disks(), 8s, 5.51);
 }
 
 TEST_F(PaceIsCalm, WithSlowDisksInThreeSites) {
-  expect_calm_under_load(test_cluster(3, 4), with_slow_disks(), 10s);
+  expect_calm_under_load(test_cluster(3, 4), with_slow_disks(), 10s, 2.44);
 }
 
 TEST_F(PaceIsCalm, WhenAWholeSiteIsAwayForLessThanTheLinkTimeout) {
@@ -191,23 +192,23 @@ TEST_F(PaceIsCalm, WithSlowThresholdSignatures) {
 }
 
 TEST_F(PaceIsCalm, WithTwelveServersOnTwoCores) {
-  expect_calm_under_load(test_cluster(3, 4), on_two_cores(3), 6s);
+  expect_calm_under_load(test_cluster(3, 4), on_two_cores(3), 6s, 7.52);
 }
 
 TEST_F(PaceIsCalm, WithTwelveServersOnTwoCoresForAMinute) {
-  expect_calm_under_load(test_cluster(3, 4), on_two_cores(12), 60s);
+  expect_calm_under_load(test_cluster(3, 4), on_two_cores(12), 60s, 6.07);
 }
 
 TEST_F(PaceIsCalm, WithAThousandClientsInOneSite) {
-  expect_calm_under_load(test_cluster(1, 4), with_users(1000), 3s);
+  expect_calm_under_load(test_cluster(1, 4), with_users(1000), 3s, 14.76);
 }
 
 TEST_F(PaceIsCalm, WithAThousandClientsInThreeSites) {
-  expect_calm_under_load(test_cluster(3, 4), with_users(1000), 2s);
+  expect_calm_under_load(test_cluster(3, 4), with_users(1000), 2s, 3.83);
 }
 
 TEST_F(PaceIsCalm, WithAThousandClientsOnTwoCores) {
-  expect_calm_under_load(test_cluster(3, 4), on_two_cores(1000), 10s);
+  expect_calm_under_load(test_cluster(3, 4), on_two_cores(1000), 10s, 1.38);
 }
 
 TEST_F(PaceIsCalm, WithPausesInOneSite) { expect_calm_with_pauses(test_cluster(1, 4), 10s); }
