@@ -11,6 +11,7 @@
 
 #include "sim/budget.h"
 #include "sim/checks/failover_bound.h"
+#include "sim/checks/liveness.h"
 #include "sim/seeds.h"
 #include "sim/testing/clusters.h"
 #include "sim/testing/violations.h"
@@ -133,6 +134,12 @@ TEST(MissedBound, DoesNotExcuseAClusterThatNeverRecovers) {
     world.network().lose([](ServerId, ServerId, const Bytes&) { return true; });
   };
   EXPECT_FALSE(run(test_cluster(1, 3, LocalProtocol::kPaxos), options, {}).value().passed());
+}
+
+TEST(MissedBound, NoClientGivesUpInTheTimeForRecovery) {
+  const ClusterConfig config = test_cluster(3, 7);
+  ASSERT_GT(progress_bound(config, 3600s), Workload().deadline);
+  EXPECT_LT(time_for_recovery(*World::make(config, {}).value()), Workload().deadline);
 }
 
 std::unique_ptr<World> world_that_excuses_misses() {

@@ -9,6 +9,7 @@
 #include "sim/checks/answer_bound.h"
 #include "sim/checks/failover_bound.h"
 #include "sim/exemptions.h"
+#include "sim/workloads/site_clients.h"
 
 namespace steward::sim {
 namespace {
@@ -111,8 +112,10 @@ Duration progress_bound(const ClusterConfig& config, Duration outage) {
   return client + kCrossings * (site + crossing) + wide;
 }
 
+// A client that has given up waits no more, so no request may reach its deadline in this time.
 Duration time_for_recovery(const World& world) {
-  return progress_bound(world.chain().current().config, Duration::max() / 2);
+  return std::min(progress_bound(world.chain().current().config, Duration::max() / 2),
+                  Workload().deadline / 2);
 }
 
 bool recovers(World& world, const std::function<bool()>& condition) {

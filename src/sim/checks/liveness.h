@@ -23,7 +23,8 @@ Duration progress_bound(const ClusterConfig& config, Duration outage);
 // notice f leaders of each site on its way that pass over it.
 Duration fairness_allowance(const ClusterConfig& config);
 
-// After an excused miss, recovery may take as long as if every timeout had grown to its cap.
+// After an excused miss, recovery may take as long as if every timeout had grown to its cap, but at
+// most half an hour.
 Duration time_for_recovery(const World& world);
 // Runs the world until the condition holds. The result is false if it does not within that time.
 bool recovers(World& world, const std::function<bool()>& condition);
