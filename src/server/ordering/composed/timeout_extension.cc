@@ -25,8 +25,8 @@ Duration time_for_slowness(site::LmTimerId timer, const ClusterConfig& config, D
 // An answer to a backlog has up to 1 MiB, and shares its link with the state.
 Duration time_for_answer(const wire::BulkTimes& times) {
   constexpr std::uint64_t kBits = std::uint64_t{8} * (2U << 20U);
-  if (times.rate() == 0) return Duration(0);
-  return std::min<Duration>(Duration(kBits * 1'000'000 / times.rate()), 15s);
+  const std::uint64_t rate = wire::rate_or_fallback(times.rate());
+  return std::min<Duration>(Duration(kBits * 1'000'000 / rate), 15s);
 }
 
 }  // namespace
