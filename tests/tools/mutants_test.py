@@ -23,6 +23,7 @@ auto getter() { return [] { return kLimit; }; }
 int limit() { return base() + getter()(); }
 """,
     "src/main.cc": r"""#include <cstdio>
+#include <cstring>
 int sum(int a, int b);
 int limit();
 int main(int count, char** words) {
@@ -32,7 +33,8 @@ int main(int count, char** words) {
     return sum(1, 2) != 3 || limit() != 7;
   }
   for (; seed <= last; ++seed) {
-    if (sum(seed, 1) == seed + 1 && seed != 1000) continue;
+    const bool is_late = seed == 2002 && std::strcmp(words[2], "--strict") == 0;
+    if (sum(seed, 1) == seed + 1 && seed != 1000 && !is_late) continue;
     std::printf("seed %d failed: wrong sum\n", seed);
     code = 1;
   }
@@ -93,6 +95,11 @@ class Mutants(unittest.TestCase):
 
     def test_a_seed_must_pass_without_the_bug(self):
         self.assertIn("rare: fails without the bug", self.plant([RARE], "--first=999", code=1))
+
+    def test_a_seed_that_misses_a_bound_outside_the_range_without_the_bug_is_passed_over(self):
+        output = self.plant([RARE], "--first=2001")
+        self.assertIn("--seed 2002 misses a bound outside the supported range", output)
+        self.assertRegex(output, "after 4 of 48 small seeds: --strict .* --seed 2004")
 
     def test_both_seeds_and_tests_must_find_a_bug(self):
         self.assertIn("0 of 1 found", self.plant([RARE | TESTS], code=1))

@@ -4,6 +4,7 @@ import re
 import shlex
 import signal
 import time
+from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
@@ -64,7 +65,7 @@ def failed_seeds(program: list[str], line: str, seeds: range,
                  runs_all: bool) -> tuple[dict[int, str], float]:
     """What went wrong in each seed that failed, and the processor time in seconds."""
     done = run([*LIMIT_OF_SEED, *program, "sim", *shlex.split(line),
-                "--strict", "--jobs", "1", "--seeds", f"{seeds[0]}..{seeds[-1]}"],
+                "--jobs", "1", "--seeds", f"{seeds[0]}..{seeds[-1]}"],
                until=None if runs_all else FAILED_SEED)
     failures = {int(seed): what.strip() for seed, what in FAILED_SEED.findall(done.output)}
     for seed, what in failures.items():
@@ -74,6 +75,10 @@ def failed_seeds(program: list[str], line: str, seeds: range,
     if not was_stopped and done.code != (1 if failures else 0):
         raise done.trouble(f"steward sim {line}: exit code {done.code}")
     return failures, done.processor_s
+
+
+def failure_without_bug(subject: Subject, line: str, seed: int) -> str:
+    return failed_seeds(subject.correct, line, range(seed, seed + 1), True)[0].get(seed, "")
 
 
 def turns_of(search: SeedSearch) -> Iterator[tuple[str, range]]:
@@ -91,16 +96,27 @@ def search_seeds(subject: Subject, search: SeedSearch, tell: Callable[[str], Non
     tried = 0
     processor_s = 0.0
     told_at = time.monotonic()
-    for line, seeds in turns_of(search):
-        failures, seconds = failed_seeds(subject.faulty, line, seeds, search.measures_rate)
+    turns = deque(turns_of(search))
+    while turns:
+        line, seeds = turns.popleft()
+        # Some bugs only make a run miss a bound, and most seeds lie outside the supported range.
+        strict = f"--strict {line}"
+        failures, seconds = failed_seeds(subject.faulty, strict, seeds, search.measures_rate)
         for seed, what in failures.items():
-            without, _ = failed_seeds(subject.correct, line, range(seed, seed + 1), True)
-            if without:
-                return Verdict(SOUR, f"{line} --seed {seed}: {without[seed]}")
-            finds.append(f"after {tried + seeds.index(seed) + 1} of {budget}: "
-                         f"{line} --seed {seed}: {what}")
+            if not failure_without_bug(subject, strict, seed):
+                finds.append(f"after {tried + seeds.index(seed) + 1} of {budget}: "
+                             f"{strict} --seed {seed}: {what}")
+            elif without := failure_without_bug(subject, line, seed):
+                return Verdict(SOUR, f"{line} --seed {seed}: {without}")
+            else:
+                tell(f"{line} --seed {seed} misses a bound outside the supported range even "
+                     "without the bug, so it does not count")
         if finds and not search.measures_rate:
             return Verdict(FOUND, finds[0])
+        if failures and not search.measures_rate and max(failures) < seeds[-1]:
+            # The simulator was stopped at that seed.
+            turns.appendleft((line, range(max(failures) + 1, seeds.stop)))
+            seeds = range(seeds.start, max(failures) + 1)
         tried += len(seeds)
         processor_s += seconds
         if time.monotonic() - told_at > PROGRESS_INTERVAL_S:
