@@ -138,6 +138,15 @@ class Seeds(unittest.TestCase):
         self.seeds("--count 0 --all-probes", 0, {1: "drift"})
         self.assertNotIn(1, self.ran)
 
+    def test_a_covering_run_that_misses_a_bound_is_replaced(self):
+        self.seeds("--count 8 --cover --all-probes")
+        said = self.seeds("--count 0", 1, {1: "late"})
+        self.assertRegex(said, "--seed 1 --strict .*tools/seeds --cover")
+        self.seeds("--count 0 --cover", 0, {1: "late"})
+        self.seeds("--count 0 --all-probes", 0, {1: "late"})
+        self.assertNotIn(1, self.ran)
+        self.assertEqual(self.listed("failed.toml"), [])
+
     def test_the_search_forces_the_draws_of_a_missing_pair(self):
         self.assertIn("0 of 1 pairs", self.seeds("--profile small --count 2"))
         self.assertIn("1 of 1 pairs", self.seeds("--profile small --count 2 --all-pairs"))
