@@ -22,16 +22,15 @@ std::string digest_of_both(const std::pair<std::string, Bytes>& seen) {
 
 TEST(Transcript, TheGatewayIsAsRecorded) {
   compare("gateway.txt", [](const Case& commands) {
-    const auto with_store = [&commands](std::uint32_t version, const kv::RuleSet& rules) {
-      Store store = make_store(Rules(version));
+    const auto with_store = [&commands](const kv::RuleSet& rules) {
+      Store store = make_store(Rules::newest());
       return converse(store, commands, false, rules);
     };
-    const auto [requests, output] = with_store(9, {});
+    const auto [requests, output] = with_store({});
     return recorded_line(output) +
            recorded_line(fmt::format(
-               "{}| v6 {} rules {} graph {}", requests, digest_of_both(with_store(6, {})),
-               digest_of_both(with_store(9, rules_for_reading())),
-               digest_of_both(converse(*make_graph(Rules(9)), commands, true))));
+               "{}| rules {} graph {}", requests, digest_of_both(with_store(rules_for_reading())),
+               digest_of_both(converse(*make_graph(Rules::newest()), commands, true))));
   });
 }
 

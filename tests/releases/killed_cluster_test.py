@@ -98,8 +98,11 @@ class LateSite(KilledCase):
         cluster.file.write_text('recovery = "strict"\n' + cluster.file.read_text())
         late = [one for one in cluster.all_servers() if one[0] == 2]
         self.start_without_raise([one for one in cluster.all_servers() if one not in late])
-        wait_for("status names the command",
-                 lambda: "steward gone" in str(cluster.health()[1]["problems"]))
+        # The statement counts only for the servers that wait already.
+        wait_for("all servers that vote wait for the site", lambda: all(
+            report["waits_for"]["sites"] == [2] for (site, server), report in cluster.reports().items()
+            if server < cluster.voters_at(site)))
+        self.assertIn("steward gone", str(cluster.health()[1]["problems"]))
 
         cluster.run_as("operator", "gone", "--site", "2")
         cluster.start_gateways()

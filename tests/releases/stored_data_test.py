@@ -172,6 +172,7 @@ class StoredData(FixtureCase):
         if "history" in self.record:
             self.assert_same(answers.history(self.cluster), self.record["history"])
         if "account" in self.record and self.record["rules"] >= LASTING_REGENERATION_RULES:
+            self.account()  # An operator's questions make restarted servers regenerate the state.
             self.assertEqual(answers.values(self.cluster, 0, "clean"), self.record["clean_values"])
         if "acl" in self.record:
             self.assert_same(self.cluster.ask("acl list"), self.record["acl"])

@@ -67,16 +67,13 @@ TEST_F(PostponedBatches, LeaveALoneWriteAboutFourLocalBatches) {
   EXPECT_GT(batches_for_a_write(false), 6);
 }
 
-TEST_F(PostponedBatches, BlameNobodyAtARaiseOrAChangeAndEndWithTheLoad) {
+TEST_F(PostponedBatches, BlameNobodyAtAChangeAndEndWithTheLoad) {
   for (ClusterConfig config : {test_cluster(3, 3, LocalProtocol::kTrusted),
                                test_cluster(3, 4, LocalProtocol::kPbft, WideProtocol::kSteward),
                                test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft)}) {
     config.topology.wide.latency = 300ms;
-    WorldOptions options = with_users(24);
-    options.rules = kVersionWithoutPostponement;
-    begin(config, options);
+    begin(config, with_users(24));
     (void)take_probe_counts();
-    world_->inject(Upgrade{});
     run(6s);
     EXPECT_GT(take_probe_counts().at("leader spaces its proposals"), 0U);
     expect_calm();

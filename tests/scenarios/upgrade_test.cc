@@ -26,6 +26,7 @@ class UpgradedCluster : public Reconfiguration {
   }
   bool all_are_raised() {
     return within(30s, [this] {
+      if (!world_->checker().rules().is(Rules::newest())) return false;
       return std::ranges::all_of(world_->machines(), [this](const auto& one) {
         return !one.second->running() || Rules(status(one.first).rules()).is(Rules::newest());
       });

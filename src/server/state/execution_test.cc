@@ -198,7 +198,7 @@ TEST_F(Origins, AreToldAResultThatIsNotKept) {
   EXPECT_EQ(run(a_, 5, 1, large).at(0).result().size(), large.size());
   EXPECT_EQ(told(a_, 5, 1), wire::OUTCOME_RESULT_GONE);
   run("", 6, 1, Bytes(large.size(), 'y'));
-  EXPECT_EQ(told("", 6, 1), wire::OUTCOME_SESSION_EXPIRED) << "in words that older programs know";
+  EXPECT_EQ(told("", 6, 1), wire::OUTCOME_RESULT_GONE) << "even without an origin";
 }
 
 TEST_F(Origins, LoseNoResultOfAWriteToReadsFromVersion10On) {

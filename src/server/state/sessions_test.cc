@@ -64,7 +64,7 @@ TEST_F(SessionsTest, ASessionBelongsToAProcessOnlyOnceSessionsHaveOwners) {
   EXPECT_FALSE(decide(1, 3, second_));
   EXPECT_EQ(sessions_.reply(key(1, 3), second_).value().outcome(), wire::OUTCOME_SESSION_TAKEN);
   EXPECT_EQ(sessions_.refusal(key(1, 3), second_).value().outcome(), wire::OUTCOME_SESSION_TAKEN);
-  EXPECT_EQ(sessions_.reply(key(1, 3), "").value().outcome(), wire::OUTCOME_SESSION_EXPIRED);
+  EXPECT_EQ(sessions_.reply(key(1, 3), "").value().outcome(), wire::OUTCOME_SESSION_TAKEN);
 }
 
 TEST_F(SessionsTest, OnlyAServerSaysWhereAnExpiredSessionWasExecuted) {
