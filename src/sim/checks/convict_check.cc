@@ -29,19 +29,20 @@ void ConvictCheck::violation(const std::string& what) {
   checker_.violation("convicts: server " + to_string(self_) + " " + what);
 }
 
-void ConvictCheck::before_step(const replica::Input& input) {
+void ConvictCheck::before_step(const replica::Input& input, bool is_unmarked) {
   const auto* in = std::get_if<replica::FromServer>(&input);
   sender_ = in != nullptr ? std::optional(in->from) : std::nullopt;
   const auto* pace = in != nullptr ? std::get_if<wire::PaceMessage>(&*in->message) : nullptr;
   if (pace == nullptr || !pace->has_convicted()) return;
-  // A server that has not started, or still has an older version, drops the list.
+  // A server that has not started, or has yet to mark its store in an upgrade, drops the list.
   const auto& servers = pace->convicted().servers();
   const std::uint32_t faults = config_.sites[in->from.site].faults;
   lists_[in->from].clear();
   if (std::cmp_greater(servers.size(), faults)) return;
   std::set<ServerIndex>& named = ever_named_[in->from];
   named.insert(servers.begin(), servers.end());
-  if (takes_lists_ && named.size() <= faults) lists_[in->from] = {servers.begin(), servers.end()};
+  if (takes_lists_ && !is_unmarked && named.size() <= faults)
+    lists_[in->from] = {servers.begin(), servers.end()};
 }
 
 void ConvictCheck::after_step(const step::Output& output, replica::Server& server) {

@@ -21,7 +21,7 @@ class ConvictCheck {
   // `checker` outlives this object.
   ConvictCheck(const replica::Server::Options& options, Checker& checker);
 
-  void before_step(const replica::Input& input);
+  void before_step(const replica::Input& input, bool is_unmarked);
   void after_step(const step::Output& output, replica::Server& server);
 
  private:

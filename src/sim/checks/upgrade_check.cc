@@ -16,11 +16,14 @@ bool lets_client_begin(const step::ToClient& answer) {
 
 }  // namespace
 
+bool is_marked(const storage::Store& store) {
+  return Rules(store.required_rules()).is(Rules::newest());
+}
+
 void check_upgrade(ServerId self, replica::Server& server, const storage::Store& store,
                    const step::Output& output, Checker& checker) {
   const auto is_raised = [&server] { return Rules(server.status().rules()).is(Rules::newest()); };
-  const bool is_marked = output.marks_store || Rules(store.required_rules()).is(Rules::newest());
-  if (!is_marked && !output.executed.empty() && is_raised()) {
+  if (!output.marks_store && !is_marked(store) && !output.executed.empty() && is_raised()) {
     checker.violation("upgrade: server " + to_string(self) + " is raised on an unmarked store");
   }
   // The checker hears of a raise from the first server that executes it.

@@ -10,6 +10,9 @@
 
 namespace steward::sim {
 
+// Whether no earlier release would open this store.
+bool is_marked(const storage::Store& store);
+
 // It checks that the step answers no client before the raise, and that it executes nothing under
 // the new version while an earlier release could open the store.
 void check_upgrade(ServerId self, replica::Server& server, const storage::Store& store,

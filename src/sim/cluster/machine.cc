@@ -292,7 +292,7 @@ void Machine::step(Slot input, std::function<Duration()> prepare) {
 Duration Machine::run_step(replica::Input input, step::Output& output) {
   if (abandoned_) return Duration(0);
   if (heavy_keys_) heavy_keys_->before_step(input, env_.events.now());
-  convict_check_->before_step(input);
+  convict_check_->before_step(input, *env_.is_upgraded && !is_marked(disk_));
   output = server_->step(std::move(input), env_.events.now());
   if (abandons(output)) return Duration(0);
   if (!adversary_) convict_check_->after_step(output, *server_);
