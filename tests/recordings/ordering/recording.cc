@@ -73,7 +73,9 @@ std::vector<Step> read_recording(const std::string& path) {
   std::vector<Step> steps;
   ByteReader in(plain);
   while (in.ok() && !in.at_end()) {
-    steps.push_back({static_cast<Input>(in.u8()), Bytes(in.framed()), Bytes(in.framed())});
+    const std::uint8_t input = in.u8();
+    STEWARD_CHECK(input >= static_cast<std::uint8_t>(Input::kClusterFile));
+    steps.push_back({static_cast<Input>(input), Bytes(in.framed()), Bytes(in.framed())});
   }
   STEWARD_CHECK(in.ok());
   return steps;
