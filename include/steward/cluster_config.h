@@ -147,13 +147,11 @@ struct ClusterConfig {
   TimeoutConfig timeouts;
   OrderingConfig ordering;
   AccountabilityConfig accountability;
-  // Whether every restart waits for the peers, as one on empty or restored disks does.
-  bool strict_recovery = false;
   // Under wide pbft: clients talk to all sites, and accept only what F+1 of them have answered.
   bool cross_site_answers = false;
-  // Whether a site that may have forgotten a promise votes again only in the next epoch. It needs
-  // several sites.
-  bool epoch_recovery = false;
+  // A file or chain link of release 0.5 or earlier says `recovery = "epoch"`. That decides how the
+  // Steward protocol orders the first batch of an epoch that such a release began. It is only read.
+  bool has_opening_batch = false;
 
   // Among the sites.
   Quorums quorums() const {

@@ -55,7 +55,7 @@ enum class Feature : std::uint8_t {
   kBoundedOvertaking,
   kPace,
   kBacklog,
-  kEpochRecovery,
+  kOpeningBatch,
   kCountedScriptWork,
   kExactScriptNumbers,
   kOwnTime,
@@ -82,7 +82,6 @@ enum class Feature : std::uint8_t {
   kEndingBackOffs,
   kChangeEndsRenewal,
   kDiscardedBatches,
-  kAttestedCopies,
   kMovableLead,
   kPostponedBatches,
   kLargeRangeRemovals,
@@ -102,6 +101,7 @@ enum class Feature : std::uint8_t {
   kFaithfulTitles,
   kRequestedViewProof,
   kPlainStatus,
+  kTickets,
   kCount,
 };
 
@@ -182,8 +182,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "be."},
     {Feature::kBacklog, 8,
      "A site that fetches the state of other sites keeps the batches that follow it on disk."},
-    {Feature::kEpochRecovery, 8,
-     "A cluster can let a site that may have forgotten a promise vote only in the next epoch."},
+    {Feature::kOpeningBatch, 8,
+     "Under the Steward protocol, a cluster file can make an epoch begin with an empty batch."},
     {Feature::kCountedScriptWork, 8, "A script pays for the work that the interpreter counts."},
     {Feature::kExactScriptNumbers, 8,
      "A script's numbers depend on neither the processor nor the C library, and all functions of "
@@ -230,8 +230,6 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kChangeEndsRenewal, 9, "A pending change ends a key renewal that is under way."},
     {Feature::kDiscardedBatches, 9,
      "A site stops waiting for a batch once all other sites have said that it is discarded."},
-    {Feature::kAttestedCopies, 9,
-     "Operators can end the quarantine of disk copies by attesting that they are complete."},
     {Feature::kMovableLead, 9,
      "Messages take a detour around a broken link, and the lead moves from a server that stops, "
      "from an unfit site, or at an operator's request."},
@@ -263,6 +261,9 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kRequestedViewProof, 10,
      "A site that has fetched the state asks at once for the proof of a view that it has missed."},
     {Feature::kPlainStatus, 10, "A Status between sites has each of its values in its own field."},
+    {Feature::kTickets, 10,
+     "The end of an epoch lists the stores and runs that may vote in the next one, which needs no "
+     "opening batch."},
 }};
 
 // New clusters begin with these rules, and servers serve clients under no others.

@@ -25,7 +25,8 @@ struct Quorums {
     return std::min(std::max(peers - quorum() + shared, quorum() - 1), peers - 1);
   }
   // So many others that a correct one shared any quorum with a peer that has forgotten. That one
-  // is itself among the faulty, so faults - 1 others may lie.
+  // is itself among the faulty, so faults - 1 others may lie. Only the logs of releases before 0.6
+  // hold the recovery of a site that counts these.
   constexpr std::uint32_t witnesses() const {
     return others_sharing(byzantine ? std::max(faults, 1U) : 1);
   }

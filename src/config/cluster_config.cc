@@ -53,11 +53,6 @@ std::string topology_toml(const ClusterConfig& config) {
   return out;
 }
 
-std::string recovery_toml(const ClusterConfig& config) {
-  if (!config.epoch_recovery) return config.strict_recovery ? "recovery = \"strict\"\n" : "";
-  return config.strict_recovery ? "recovery = \"epoch-strict\"\n" : "recovery = \"epoch\"\n";
-}
-
 std::string tuning_toml(const ClusterConfig& config) {
   const TimeoutConfig& t = config.timeouts;
   const OrderingConfig& o = config.ordering;
@@ -152,7 +147,6 @@ std::string to_toml(const ClusterConfig& config) {
           "accountability = {}\naccountability_history = {}\naccountability_memory = \"{}\"\n",
           config.accountability.enabled, config.accountability.history,
           format_size(config.accountability.memory_bytes));
-  out += recovery_toml(config);
   if (config.cross_site_answers) out += "cross_site_answers = true\n";
   for (const SiteConfig& site : config.sites) out += site_toml(site);
   out += topology_toml(config) + tuning_toml(config);

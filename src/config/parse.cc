@@ -287,10 +287,9 @@ ClusterConfig read_cluster(const toml::table& table, Mistakes& mistakes,
   local.compression = read_compression(root);
   std::string recovery = "automatic";
   root.text("recovery", recovery);
-  config.strict_recovery = recovery == "strict" || recovery == "epoch-strict";
-  config.epoch_recovery = recovery == "epoch" || recovery == "epoch-strict";
-  if (!config.strict_recovery && !config.epoch_recovery && recovery != "automatic") {
-    root.fail("recovery", R"(must be "automatic", "strict", "epoch" or "epoch-strict")");
+  config.has_opening_batch = recovery == "epoch" || recovery == "epoch-strict";
+  if (!config.has_opening_batch && recovery != "strict" && recovery != "automatic") {
+    root.fail("recovery", "is no setting any more, so remove it");
   }
   root.boolean("accountability", config.accountability.enabled);
   root.integer("accountability_history", config.accountability.history);

@@ -26,8 +26,7 @@
 #include "process/server_pools.h"
 #include "process/stop_deadline.h"
 #include "process/supervised_server.h"
-#include "protocol/epochs/later_settings.h"
-#include "server/replica/epoch/start_conditions.h"
+#include "server/replica/epoch/store_admission.h"
 #include "server/replica/process_memory.h"
 #include "server/runtime/server_host.h"
 #include "steward/cluster_config.h"
@@ -197,11 +196,10 @@ Error with_advice(Error error, std::size_t servers) {
 using Host = std::unique_ptr<runtime::ServerHost>;
 
 // Returns false if the process is told to stop while no change adds this server.
-Result<bool> find_seat(storage::Store& store, replica::StartConditions& conditions,
-                       OwnServer& own) {
+Result<bool> find_seat(storage::Store& store, replica::ProcessMemory& memory, OwnServer& own) {
   own.invitation.reset();
   for (std::uint64_t attempts = 0;; ++attempts) {
-    auto chain = conditions.enter(store, own.chain, own.key());
+    auto chain = replica::prepare_store(store, own.chain, own.key(), runtime::draw_nonce(), memory);
     if (!chain) return chain.error();
     if (chain->current().number > own.chain.current().number) own.invitation.reset();
     own.chain = std::move(*chain);
@@ -228,7 +226,9 @@ class Process {
         deadline_(deadline),
         unlock_(std::move(unlock)),
         local_(local),
-        own_(std::move(own)) {}
+        own_(std::move(own)) {
+    memory_->is_restored = flags.restored;
+  }
 
   int go() {
     // It outlasts the runs, and answers probes while they read their data.
@@ -357,7 +357,6 @@ class Process {
       log::info("this is server {} in epoch {}, whose settings replace those in {}",
                 to_string(seat.id), epoch.number, flags_.cluster);
     }
-    if (const auto warning = epochs::warning_about_recovery(epoch)) log::warning("{}", *warning);
     // The cluster may still work on a single machine.
     if (const auto bad = config::find_bad_address(epoch.config)) {
       log::warning("{}: key '{}': {}", flags_.cluster, bad->key, bad->reason);
@@ -389,7 +388,7 @@ class Process {
     supervisor_.describe(subject_of(own_));
     auto store = open_own_store(flags_.data, own_, deadline_.losses());
     if (!store) return store.error();
-    const auto has_seat = find_seat(**store, start_conditions_, own_);
+    const auto has_seat = find_seat(**store, *memory_, own_);
     if (!has_seat) return has_seat.error();
     if (!*has_seat) {
       limit_stop();
@@ -416,7 +415,7 @@ class Process {
     options->compresses = local_.compresses();
     options->memory = memory_;
     options->measurements = measurements_;
-    options->start_conditions = &start_conditions_;
+    options->hears_convicted = flags_.hear_convicted;
     options->on_fatal = [this](const Error& error) {
       failure_ = error;
       deadline_.set_failure(exit_code_after(error.code, kExitError));
@@ -444,7 +443,6 @@ class Process {
       std::make_shared<replica::ProcessMemory>();
   const std::shared_ptr<runtime::Telemetry::Lasting> measurements_ =
       std::make_shared<runtime::Telemetry::Lasting>(monitor::is_status_counter, deadline_.losses());
-  replica::StartConditions start_conditions_{flags_.restored, flags_.hear_convicted};
   OwnServer own_;  // It changes only while no host runs.
   bool has_had_seat_ = own_.seat().has_value();
   std::unique_ptr<monitor::Endpoint> endpoint_;  // null without --http
@@ -494,9 +492,9 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
       .show_default();
   verb.add_flag("--restored", flags.restored,
                 "Declare that the data directory is a copy from an earlier time. The\n"
-                "server does not vote until the peers that could know what it has\n"
-                "forgotten have answered, or have been declared gone (steward gone).\n"
-                "With epoch recovery, a restored site needs `steward cluster readmit`");
+                "server stays in quarantine until it can recover from a quorum of its\n"
+                "site, or until `steward cluster readmit` admits it. Do not give this\n"
+                "option for a complete copy of a stopped server");
   verb.add_option("--threads", flags.threads, kThreadsHelp).between(1, 64);
   add_http_option(verb, flags.http);
   add_log_options(verb, flags.log);

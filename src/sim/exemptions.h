@@ -126,9 +126,7 @@ inline bool unheard_site_needs_readmission(bool do_all_vote) { return !do_all_vo
 inline bool must_declare_copy_of_server(const SiteConfig& site) {
   return !site.quorums().byzantine;
 }
-inline bool must_declare_copy_of_site(const ClusterConfig& config) {
-  return !config.strict_recovery;
-}
+inline bool must_declare_copy_of_site(const ClusterConfig& /*config*/) { return false; }
 
 // "Some disk copies go undetected": nobody can expose a server's copy that lacks only votes which
 // never arrived. Such votes had no effect, so the checker forgets them too.
@@ -218,9 +216,7 @@ inline bool may_stay_behind(const ClusterConfig& config, Rules own, std::size_t 
 
 // "A site that starts late needs a readmission". Otherwise the operator readmits only a site
 // that has lost its disks, so that a run fails if any other stays in quarantine.
-inline bool late_site_needs_readmission(const ClusterConfig& config) {
-  return config.epoch_recovery && config.wide == WideProtocol::kSteward;
-}
+inline bool late_site_needs_readmission(const ClusterConfig& /*config*/) { return false; }
 
 // --- Limits of the simulator. The product has to bear these cases, but seeds do not test them.
 
@@ -235,8 +231,9 @@ inline bool acknowledgements_are_compared(bool has_lost_memory) { return !has_lo
 
 // A server that joins while it is absent counts among the f, and only its quarantine lets the
 // simulator see when that ends.
-inline bool joining_server_may_be_absent(const ClusterConfig& config, bool site_has_faulty_server) {
-  return config.epoch_recovery && !site_has_faulty_server;
+inline bool joining_server_may_be_absent(const ClusterConfig& /*config*/,
+                                         bool site_has_faulty_server) {
+  return !site_has_faulty_server;
 }
 
 // A lost voter, a slow holder, a server that misses an installation, and the victims of a second

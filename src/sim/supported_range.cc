@@ -29,7 +29,6 @@ ClusterConfig with_default_settings(const ClusterConfig& config) {
   usual.sites = config.sites;
   for (SiteConfig& site : usual.sites) site.scheme.clear();
   usual.topology = config.topology;
-  usual.epoch_recovery = config.epoch_recovery;  // `steward init` chooses either.
   // These keys have no effect on such a cluster.
   usual.open_gateways = config.open_gateways;
   usual.crypto.rsa_bits = config.crypto.rsa_bits;

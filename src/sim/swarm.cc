@@ -25,7 +25,6 @@ class MechanismDraw {
   MechanismDraw(DrawnRun& run, const RunOptions& options) : run_(run), options_(options) {}
 
   void draw() {
-    run_.config.epoch_recovery = false;
     draw_wide_limits();
     run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
     run_.world.throttles = true;
@@ -214,7 +213,6 @@ class MechanismDraw {
   }
 
   void draw_recovery() {
-    run_.config.strict_recovery = chosen("strict recovery", 6);
     const auto sites = static_cast<SiteId>(run_.config.sites.size());
     if (run_.config.site_faults == 0 || !begins_with(Feature::kShareRecovery)) return;
     if (chosen("a site is missing at the first start", 10)) {
@@ -254,11 +252,9 @@ class MechanismDraw {
       return std::holds_alternative<LoseSite>(one.fault);
     };
     if (run_.config.sites.size() == 1 || std::ranges::any_of(run_.episodes, is_site_loss)) return;
-    run_.config.epoch_recovery = chosen("recovery by epochs", 2);
-    const bool can_revive = run_.config.epoch_recovery && begins_with(Feature::kAttestedCopies);
-    if (can_revive && chosen("all machines are restored", 4)) run_.revival = random_;
-    if (!run_.config.epoch_recovery || !begins_with(Feature::kEpochRecovery) || loses_site() ||
-        run_.config.site_faults == 0 || !options_.faults.storms || !options_.faults.lost_disks) {
+    if (chosen("all machines are restored", 4)) run_.revival = random_;
+    if (!begins_with(Feature::kOpeningBatch) || loses_site() || run_.config.site_faults == 0 ||
+        !options_.faults.storms || !options_.faults.lost_disks) {
       return;
     }
     if (!exemptions::must_declare_copy_of_site(run_.config) &&
@@ -537,7 +533,7 @@ class MechanismDraw {
     const std::size_t room_for_pack =
         workload.as_gateway ? frame + std::size_t{4} * workload.payload_bytes : 0;
     limits.total_bytes = std::max({limits.total_bytes, room_for_pack, room_for_writers(run_)});
-    const bool changes = options_.reconfigure || run_.config.epoch_recovery;
+    const bool changes = options_.reconfigure || run_.config.sites.size() > 1;
     if (changes) limits.total_bytes += 2 * kMostChangeBytes;
     if (run_.first_site_loss &&
         exemptions::admission_has_room_for_offer(run_.first_site_loss->key_folders_have_chain)) {

@@ -91,7 +91,8 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
                    options.throttles,
                    options.bad_client_bytes,
                    options.cores > 0 ? &cores_ : nullptr,
-                   options.clocks},
+                   options.clocks,
+                   options.is_founded},
       cluster_(environment_, network_, random_, options.disk,
                [this](const Machine& from, const step::ToClient& message) {
                  if (epoch_driver_.carry_answer(from, message)) return;

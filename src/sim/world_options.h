@@ -41,6 +41,8 @@ struct WorldOptions {
   bool has_bursts_of_garbage = false;
   bool has_redis_writers = false;  // sim/gateways/redis_writer.h describes them.
   WallClocks clocks = {};
+  // The first stores and runs begin as a founding leaves them. Otherwise they wait for one.
+  bool is_founded = true;
   // This function receives a readable line for each thing that happens, as it happens.
   std::function<void(Duration at, const std::string& what)> tell;
 };

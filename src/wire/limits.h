@@ -29,6 +29,7 @@ inline constexpr std::size_t kMaxLeafPath = 16;  // hashes from a leaf to its ro
 // All changes that wait for approval. Each operator can take the room of one.
 inline constexpr std::size_t kMaxProposedBytes = 3 << 20;
 inline constexpr std::size_t kMaxChangeBytes = 512 << 10;     // a change of the configuration
+inline constexpr std::size_t kMaxFoundingBytes = 256 << 10;   // All voters' tickets fit, signed.
 inline constexpr std::size_t kMaxGuestFrameBytes = 32 << 10;  // an EpochRequest
 inline constexpr std::size_t kMaxDetourBytes = 2 << 20;       // A larger message takes no detour.
 inline constexpr std::size_t kMaxSites = 32;

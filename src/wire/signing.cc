@@ -106,14 +106,24 @@ Bytes change_statement(BytesView cluster_id, BytesView change) {
   return tagged("steward/change", cluster_id) + crypto::sha256(change).str();
 }
 
+static void append_ticket(Bytes& out, const Ticket& ticket) {
+  append_framed(out, ticket.key());
+  append_u64(out, ticket.token());
+  append_u64(out, ticket.run());
+}
+
 Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState& state,
-                      const Absentees* absent) {
+                      const Absentees* absent, const Ticket* ticket) {
   Bytes out = tagged(absent == nullptr ? "steward/ready" : "steward/ready without", cluster_id) +
               crypto::sha256(change).str();
   append_state(out, state);
-  if (absent == nullptr) return out;
-  for (const Bytes& key : absent->keys()) append_framed(out, key);
-  return out;
+  if (absent != nullptr) {
+    for (const Bytes& key : absent->keys()) append_framed(out, key);
+  }
+  if (ticket == nullptr) return out;
+  Bytes with_ticket = tagged("steward/ticket", cluster_id);
+  append_ticket(with_ticket, *ticket);
+  return with_ticket + out;
 }
 
 Bytes end_statement(BytesView cluster_id, const EpochEnd& end) {
@@ -122,7 +132,17 @@ Bytes end_statement(BytesView cluster_id, const EpochEnd& end) {
   append_framed(out, end.change_digest());
   append_state(out, end.state());
   append_u32(out, end.rules());
-  return out;
+  return out + end.tickets_digest();
+}
+
+Bytes digest_of(const Tickets& tickets) {
+  Bytes listed;
+  for (const Ticket& ticket : tickets) append_ticket(listed, ticket);
+  return listed.empty() ? listed : crypto::sha256(listed).str();
+}
+
+Bytes founding_statement(BytesView cluster_id, const Tickets& tickets) {
+  return tagged("steward/founding", cluster_id) + digest_of(tickets);
 }
 
 Bytes leaf_statement(const Domain& domain, SiteId site, const Leaf& leaf) {

@@ -43,11 +43,18 @@ Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epo
 // What operators sign of an encoded Change.
 Bytes change_statement(BytesView cluster_id, BytesView change);
 // What a member signs when it could take part after that change, and holds this state.
-// `absent` is null unless other members are absent than the change lists.
+// `absent` is null unless other members are absent than the change lists. `ticket` is null for an
+// executor, and below cluster version 10.
 Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState& state,
-                      const Absentees* absent = nullptr);
+                      const Absentees* absent = nullptr, const Ticket* ticket = nullptr);
 // What a member signs when it has stored the final state of an epoch.
 Bytes end_statement(BytesView cluster_id, const EpochEnd& end);
+
+using Tickets = google::protobuf::RepeatedPtrField<Ticket>;
+// It is empty if there are no tickets.
+Bytes digest_of(const Tickets& tickets);
+// What every voter of epoch 0 signs, once in the life of its store.
+Bytes founding_statement(BytesView cluster_id, const Tickets& tickets);
 
 // What a leaf's hash covers; `leaf.path` and `leaf.attachment` are not part of it.
 Bytes leaf_statement(const Domain& domain, SiteId site, const Leaf& leaf);

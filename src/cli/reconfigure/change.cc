@@ -19,7 +19,6 @@
 #include "process/options.h"
 #include "process/output.h"
 #include "process/server_names.h"
-#include "protocol/epochs/later_settings.h"
 #include "protocol/epochs/link_version.h"
 #include "protocol/epochs/safety.h"
 
@@ -120,14 +119,6 @@ void ChangeReport::describe(const epochs::Epoch& now, const epochs::Proposal& pr
         "warning: every change will need all {} operators, so none is possible once "
         "one of their keys is lost\n",
         needed);
-  }
-  if (const auto warning = epochs::warning_about_recovery(next)) {
-    process::remark("warning: {}\n", *warning);
-  }
-  if (now.config.site_faults == 0 && next.config.site_faults > 0 && !next.config.epoch_recovery) {
-    process::remark(
-        "note: with recovery=epoch, a site that loses its disks would return more safely; see "
-        "docs/recovery.md\n");
   }
 }
 
@@ -404,9 +395,7 @@ int propose_edit(const ChangeFlags& flags, const Edit& edit, const ChangeExtras&
   if (!proposal) return report.fail(proposal.error());
   const epochs::Epoch& now = run.chain().current();
   if (!extras.may_keep_configuration && differences(now, *proposal->next).empty()) {
-    const std::string remedy = epochs::warning_about_recovery(now).value_or("");
-    return report.fail(bad_input("the cluster has this configuration already" +
-                                 (remedy.empty() ? "" : ", but " + remedy)));
+    return report.fail(bad_input("the cluster has this configuration already"));
   }
   explain_new_keys(run, *proposal);
   report.describe(run.chain().current(), *proposal, run.silent());

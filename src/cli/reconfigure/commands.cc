@@ -6,7 +6,6 @@
 #include <memory>
 
 #include "cli/reconfigure/edits.h"
-#include "cli/reconfigure/revival.h"
 #include "cli/reconfigure/show.h"
 #include "cli/reconfigure/site_return.h"
 #include "process/options.h"
@@ -223,7 +222,6 @@ void add_cluster(process::Verb app, int& exit_code) {
   add_server_verbs(cluster, exit_code);
   add_site_verbs(cluster, exit_code);
   add_return_verbs(cluster, exit_code);
-  add_revive(cluster, exit_code);
   const EditVerb set =
       add_edit(cluster, "set",
                "Change settings of the cluster file, such as these:\n"

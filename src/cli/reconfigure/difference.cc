@@ -11,7 +11,6 @@
 #include "config/address.h"
 #include "crypto/ed25519_multi.h"
 #include "crypto/plain_site_key.h"
-#include "protocol/epochs/later_settings.h"
 #include "protocol/epochs/safety.h"
 
 namespace steward::cli {
@@ -23,10 +22,7 @@ using SettingValues = std::map<std::string, std::string>;
 // By the names that `steward cluster set` takes. Lists of servers are left out.
 SettingValues settings_in(const epochs::Epoch& epoch) {
   SettingValues settings = {{"operators_needed", std::to_string(epoch.keys->operators_needed)}};
-  settings["recovery"] = "automatic";
-  ClusterConfig in_effect = epoch.config;
-  if (epochs::warning_about_recovery(epoch)) in_effect.epoch_recovery = false;
-  std::istringstream file(to_toml(in_effect));
+  std::istringstream file(to_toml(epoch.config));
   std::string table;
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with('[')) table = line.substr(line.find_first_not_of('['));

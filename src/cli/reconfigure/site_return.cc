@@ -38,7 +38,6 @@ class SiteReturn {
   Status find_site_of(const ChangeRun& run);
   Status check_other_sites(const ChangeRun& run, const Reach& reach) const;
   Status check_need(const ChangeRun& run, const Reach& reach) const;
-  void await_freedom(ChangeRun& run) const;
   std::string why_not_back(const epochs::Epoch& now, const Statuses& statuses) const;
 
   const EditFlags& flags_;
@@ -90,27 +89,6 @@ Status SiteReturn::check_need(const ChangeRun& run, const Reach& reach) const {
                   name_, is_catching_up ? "it is catching up by itself" : "all its servers vote"));
 }
 
-// The next epoch frees a server only if it has learned that this one has not ended yet. A faulty
-// server must not hold up the others, so the wait is limited.
-void SiteReturn::await_freedom(ChangeRun& run) const {
-  const auto give_up = ReturnClock::now() + kPatienceWithQuarantine;
-  for (Statuses statuses = run.statuses();; statuses = run.ask_for_statuses()) {
-    std::set<ServerId> unsure;
-    for (const auto& [id, status] : statuses) {
-      const bool is_unsure = status.has_quarantine() && status.quarantine().free_from() == 0;
-      if (id.site == site_ && is_unsure) unsure.insert(id);
-    }
-    if (unsure.empty()) return;
-    if (ReturnClock::now() >= give_up) {
-      return process::remark(
-          "warning: too few sites have answered {}, so this change may not end the quarantine: see "
-          "`steward status`\n",
-          process::labels_of(run.chain().current(), unsure));
-    }
-    std::this_thread::sleep_for(kReturnPoll);
-  }
-}
-
 // The intact servers of a site that cannot order would never get ready either.
 Status SiteReturn::prepare_readmission(ChangeRun& run) {
   if (Status found = find_site_of(run); !found) return found;
@@ -126,7 +104,6 @@ Status SiteReturn::prepare_readmission(ChangeRun& run) {
     }
     run.leave_out(site_);
   }
-  if (!flags_.change.dry_run) await_freedom(run);
   return {};
 }
 

@@ -222,10 +222,6 @@ inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({
      .sentence = "{}",
      .excerpt = "the chain file has",
      .remedy = "See [the chain file](changing.md#the-chain-file)."},
-    {.code = "epoch_recovery_ignored",
-     .sentence = "{}",
-     .excerpt = "epoch recovery has no effect",
-     .remedy = "Run the command in the line."},
 
     // Servers or sites contradict each other.
     {.code = "server_diverged",

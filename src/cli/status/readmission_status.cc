@@ -7,7 +7,6 @@
 #include <string_view>
 
 #include "cli/status/server_lists.h"
-#include "protocol/epochs/link_version.h"
 #include "server/runtime/counters.h"
 
 namespace steward::cli {
@@ -79,54 +78,7 @@ bool have_too_many_sites_lost_state(const ClusterConfig& config, const Statuses&
   return others < config.quorums().quorum();
 }
 
-std::string how_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
-  const std::uint32_t needed = epoch.keys->operators_needed;
-  return fmt::format(
-      "If the originals of all restored disks are stopped, and did nothing after the "
-      "copies were made, {}run `steward cluster revive --copies-are-complete`{}",
-      needed > 1 ? fmt::format("{} operators must each ", needed) : "", hint_at_new_keys(voters));
-}
-
-bool has_copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
-  const auto copies = copies_to_revive(epoch, voters);
-  return copies && !copies->empty();
-}
-
-Problem describe_stop(const epochs::Epoch& epoch, const Statuses& voters) {
-  const auto copies = copies_to_revive(epoch, voters);
-  const std::string revival =
-      copies ? how_to_revive(epoch, voters) + ". If the copies are older"
-             : fmt::format("It cannot be revived, because {}. If that stays so",
-                           copies.error().message);
-  return make_problem("cluster_stopped", {}, revival);
-}
-
 }  // namespace
-
-Result<std::set<ServerId>> copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters) {
-  const Status possible = epochs::check_copies_can_be_attested(epoch);
-  if (!possible) return possible.error();
-  std::set<ServerId> copies;
-  std::vector<std::uint32_t> answering(epoch.config.sites.size());
-  std::vector<std::uint32_t> usable(answering);
-  for (const auto& [id, status] : voters) {
-    ++answering[id.site];
-    if (status.epoch() != epoch.number) continue;
-    if (status.quarantine().has_run()) copies.insert(id);
-    if (copies.contains(id) || !(status.has_quarantine() || has_lost_promises(status)))
-      ++usable[id.site];
-  }
-  std::uint32_t sites = 0;
-  for (SiteId site = 0; site < answering.size(); ++site) {
-    const SiteConfig& one = epoch.config.sites[site];
-    if (answering[site] < one.quorums().quorum()) {
-      return Error{ErrorCode::kUnavailable, "too few servers of site " + one.name + " answer"};
-    }
-    if (usable[site] >= one.quorums().quorum()) ++sites;
-  }
-  if (sites >= epoch.config.quorums().quorum()) return copies;
-  return bad_input("too few servers wait on disk copies from the present epoch");
-}
 
 Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
                                const Reach& reach) {
@@ -151,12 +103,7 @@ Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voter
           list_machines(epoch, overdue), how_to_readmit(epoch.config, voters, site, reach, found)));
     }
   }
-  if (found.is_stopped) {
-    found.problems.push_back(describe_stop(epoch, voters));
-  } else if (reach.able_sites().empty() && has_copies_to_revive(epoch, voters)) {
-    found.problems.push_back(
-        make_problem("copies_await_revival", {}, how_to_revive(epoch, voters)));
-  }
+  if (found.is_stopped) found.problems.push_back(make_problem("cluster_stopped", {}, "So"));
   return found;
 }
 

@@ -22,10 +22,6 @@ struct Readmissions {
 Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
                                const Reach& reach);
 
-// Returns the servers that `steward cluster revive` would free, or why that would not help. There
-// are none if an earlier run has freed them all.
-Result<std::set<ServerId>> copies_to_revive(const epochs::Epoch& epoch, const Statuses& voters);
-
 // Returns the cause and the remedy if servers of the site have entered this epoch in quarantine,
 // and too few of their peers run to free them. The answers of other sites may still do so.
 std::optional<std::string> why_quarantine_lasts(const epochs::Epoch& epoch, const Statuses& voters,

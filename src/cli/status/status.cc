@@ -95,7 +95,7 @@ void add_recovery(const wire::StatusReply& status, nlohmann::json& out) {
   }
   if (status.has_quarantine()) {
     out["quarantine"] = {{"reason", name_of_reason(status.quarantine().reason())},
-                         {"free_from_epoch", status.quarantine().free_from()},
+                         {"awaits_founding", status.quarantine().awaits_founding()},
                          {"needs_readmission", status.quarantine().needs_readmission()}};
   }
 }

@@ -11,7 +11,6 @@
 #include "cli/status/slowness.h"
 #include "cli/status/stored.h"
 #include "protocol/epochs/chain_size.h"
-#include "protocol/epochs/later_settings.h"
 
 namespace steward::cli {
 namespace {
@@ -20,9 +19,6 @@ Problems judge_configuration(const epochs::Epoch& epoch, const epochs::Chain* ch
   Problems problems;
   if (const auto warning = chain == nullptr ? std::nullopt : epochs::warning_about_size(*chain)) {
     problems.push_back(make_problem("chain_nearly_full", {}, *warning));
-  }
-  if (const auto warning = epochs::warning_about_recovery(epoch)) {
-    problems.push_back(make_problem("epoch_recovery_ignored", {}, *warning));
   }
   return problems;
 }

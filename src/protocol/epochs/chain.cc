@@ -135,6 +135,7 @@ Status Chain::append(const wire::EpochLink& link) {
                     end.change_digest() == crypto::sha256(link.change().change()).view() &&
                     end.state().position() > current().initial_state().position() &&
                     crypto::Digest::from(end.state().digest()) &&
+                    end.tickets_digest() == wire::digest_of(link.tickets()) &&
                     Rules(end.rules()).is(kRulesFieldLimit);
   if (!fits) return bad_input("a link does not lead on from the epoch before it");
   const auto proposal = read(link.change());

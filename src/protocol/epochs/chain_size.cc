@@ -8,6 +8,7 @@ namespace {
 // These are upper bounds.
 constexpr std::uint64_t kFramingBytes = 32;     // of a link, or the header of the file
 constexpr std::uint64_t kSignatureBytes = 128;  // with its key
+constexpr std::uint64_t kTicketBytes = 64;
 constexpr std::uint64_t kEndBytes = 256;
 
 constexpr const char* kShorterChain =
@@ -27,8 +28,9 @@ Status check_chain_size(const Chain& chain, const Proposal& proposal, std::uint6
   const Epoch& now = chain.current();
   const std::uint64_t signatures =
       now.keys->operators.size() + now.members().size() + proposal.next->members().size();
-  const std::uint64_t link =
-      proposal.encoded().size() + signatures * kSignatureBytes + kEndBytes + kFramingBytes;
+  const std::uint64_t link = proposal.encoded().size() + signatures * kSignatureBytes +
+                             proposal.next->members().size() * kTicketBytes + kEndBytes +
+                             kFramingBytes;
   if (file_bytes(chain) + link <= limit) return {};
   return bad_input("the change would take the chain file past its limit of " + mebibytes(limit) +
                    ": " + kShorterChain);

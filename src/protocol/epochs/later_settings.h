@@ -1,12 +1,11 @@
 // How the signed format of the chain records the settings that were added after cluster version 7.
 //
 // In a signed cluster file, the key of such a setting keeps a value of version 7, and a comment
-// such as "# epoch recovery is on" gives the real one. The change that ends a setting must have the
-// comment too, as in "# epoch recovery is off". Stored chains have this form, so it cannot change.
-// Each setting is one row in later_settings.cc. See docs/protocols/epochs.md#adding-a-feature.
+// such as "# shares are renewed every 1h" gives the real one. The change that ends a setting must
+// have the comment too. Stored chains have this form, so it cannot change. See
+// docs/protocols/epochs.md#the-version-in-chains-and-key-files.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "common/result.h"
@@ -21,8 +20,5 @@ Result<ClusterConfig> read_signed_cluster_file(const std::string& file);
 
 // Fails if a change drops a setting without saying so.
 Status check_later_settings(const Epoch& now, const Epoch& next);
-
-// Returns a warning if the configuration has epoch recovery, and this epoch's servers ignore it.
-std::optional<std::string> warning_about_recovery(const Epoch& epoch);
 
 }  // namespace steward::epochs

@@ -54,12 +54,6 @@ std::string version_obstacle(const std::optional<Proposal>& proposal, Rules vers
          ": withdraw it, and make it again";
 }
 
-Status check_copies_can_be_attested(const Epoch& epoch) {
-  if (Rules(epoch.keys->rules).has(Feature::kAttestedCopies)) return {};
-  return bad_input("its epoch began below cluster version " +
-                   std::to_string(Rules::first_with(Feature::kAttestedCopies).number()));
-}
-
 Status check_version_is_known(const Epoch& epoch) {
   const Rules version(epoch.keys->rules);
   return version.is_known() ? Status() : unknown_version(version);

@@ -27,9 +27,6 @@ Result<wire::Configuration> with_version(const Epoch& now, wire::Configuration n
 // Why a member of a cluster whose state has `version` is not ready for `proposal`, or else empty.
 std::string version_obstacle(const std::optional<Proposal>& proposal, Rules version);
 
-// Fails if the disks of this epoch do not record what a revival from their copies needs.
-Status check_copies_can_be_attested(const Epoch& epoch);
-
 // A client follows the chain into any version. A server has to know the version of its epoch.
 Status check_version_is_known(const Epoch& epoch);
 

@@ -5,6 +5,7 @@
 
 #include "common/text.h"
 #include "protocol/epochs/safety.h"
+#include "protocol/epochs/tickets.h"
 #include "wire/signing.h"
 
 namespace steward::epochs {
@@ -18,6 +19,21 @@ wire::Absentees absentees_of(const Proposal& proposal) {
   return absent;
 }
 
+// The ticket in this member's reply, without the fields that nobody knows.
+std::optional<wire::Ticket> ticket_in(const Proposal& proposal, const Member& member,
+                                      const wire::EpochReply& reply) {
+  if (!needs_ticket(*proposal.next, member)) return std::nullopt;
+  return make_ticket(member.key, reply.ticket().token(), reply.ticket().run());
+}
+
+std::vector<Member> at_present_addresses(const Chain& chain, std::vector<Member> members) {
+  for (Member& member : members) {
+    const auto now = chain.current().keys->find_server(member.key);
+    if (now) member.address = chain.current().member(*now).address;
+  }
+  return members;
+}
+
 // The state with which this member has signed that it is ready. A trusted node holds none.
 std::optional<wire::SharedState> signed_state(const Chain& chain, const Proposal& proposal,
                                               const Member& member, Sequence mark,
@@ -29,8 +45,10 @@ std::optional<wire::SharedState> signed_state(const Chain& chain, const Proposal
     state = *held;
   }
   const wire::Absentees absent = absentees_of(proposal);
+  const auto ticket = ticket_in(proposal, member, reply);
   const Bytes statement = wire::ready_statement(chain.cluster_id(), proposal.encoded(), state,
-                                                proposal.has_other_absent ? &absent : nullptr);
+                                                proposal.has_other_absent ? &absent : nullptr,
+                                                ticket ? &*ticket : nullptr);
   const Bytes& signature = reply.readiness().signature();
   if (!chain.current().keys->signatures->verify(member.key, statement, signature))
     return std::nullopt;
@@ -63,17 +81,26 @@ Result<Proposal> with_absent(const Chain& chain, Proposal proposal, std::set<Byt
 std::vector<Member> awaited_members(const Chain& chain, const Proposal& proposal) {
   std::vector<Member> members = proposal.next->members();
   std::erase_if(members, [&](const Member& one) { return proposal.absent.contains(one.key); });
-  for (Member& member : members) {
-    const auto now = chain.current().keys->find_server(member.key);
-    if (now) member.address = chain.current().member(*now).address;
-  }
-  return members;
+  return at_present_addresses(chain, std::move(members));
+}
+
+std::vector<Member> absent_voters(const Chain& chain, const Proposal& proposal) {
+  std::vector<Member> members = voters_of(*proposal.next);
+  std::erase_if(members, [&](const Member& one) { return !proposal.absent.contains(one.key); });
+  return at_present_addresses(chain, std::move(members));
 }
 
 Progress progress_of(const Chain& chain, const Proposal& proposal, Sequence mark,
                      const std::map<Bytes, wire::EpochReply>& replies) {
   Progress progress;
   if (proposal.has_other_absent) *progress.ready.mutable_absent() = absentees_of(proposal);
+  for (const Member& member : proposal.next->members()) {
+    const auto reply = replies.find(member.key);
+    if (reply == replies.end()) continue;
+    if (auto ticket = ticket_in(proposal, member, reply->second)) {
+      *progress.ready.add_tickets() = std::move(*ticket);
+    }
+  }
   const auto add_signature = [&](const Member& member) {
     wire::KeySignature& by = *progress.ready.add_signatures();
     by.set_key(member.key);

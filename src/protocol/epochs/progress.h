@@ -32,11 +32,15 @@ wire::EpochRequest ready_question(const Chain& chain, const Proposal& proposal, 
 // does not tolerate that, or if a site would then need a new key.
 Result<Proposal> with_absent(const Chain& chain, Proposal proposal, std::set<Bytes> absent);
 
-// `replies` answer the question above, and are listed by the member's key.
+// `replies` answer the question above, and are listed by the member's key. The tickets of absent
+// members are listed too, if `replies` has them.
 Progress progress_of(const Chain& chain, const Proposal& proposal, Sequence mark,
                      const std::map<Bytes, wire::EpochReply>& replies);
 
 // The members that have to be asked, each at the address where it listens before the change.
 std::vector<Member> awaited_members(const Chain& chain, const Proposal& proposal);
+// The others that will vote. Nobody waits for them, but only their tickets let the change admit
+// them.
+std::vector<Member> absent_voters(const Chain& chain, const Proposal& proposal);
 
 }  // namespace steward::epochs

@@ -39,6 +39,7 @@ class SiteMemory {
   // --- asking
   void start(std::uint64_t nonce);
   bool closed(SiteId site) const { return starts() > 0 && peer(site).closed(); }
+  bool confirms(SiteId site) const { return starts() > 0 && peer(site).confirms(); }
   void describe(SiteId site, wire::LinkMemory& out) const;
   // True when an acknowledgement has to go out: as the answer, or since ours, of which `said` is
   // the last, have a number that is too low to be heard there.

@@ -18,13 +18,12 @@ void renew_keys(step::ConnectionId connection, const verify::RefreshOrdered& com
   box.output().to_clients.push_back(std::move(answer));
 }
 
-bool declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoch,
+void declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoch,
                   Ordering& ordering, step::Outbox& box) {
   const wire::GoneRequest& request = statement.request;
   const bool is_near = request.site() == epoch.self.site;
   if (std::ranges::count(request.runs(), epoch.nonce) == 0 || request.has_server() != is_near) {
-    box.count(counters::kStaleStatement);
-    return false;
+    return box.count(counters::kStaleStatement);
   }
   probe<"operator declares a peer gone">();
   const std::string site = request.site() < epoch.cluster.sites.size()
@@ -36,7 +35,6 @@ bool declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoc
   box.output().orders.push_back("statement of " + to_hex(statement.client) + ": " + peer +
                                 " is gone");
   ordering.declare_gone(request);
-  return true;
 }
 
 }  // namespace steward::ordering

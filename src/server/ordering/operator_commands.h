@@ -9,8 +9,8 @@ namespace steward::ordering {
 void renew_keys(step::ConnectionId connection, const verify::RefreshOrdered& command,
                 Ordering& ordering, step::Outbox& box);
 
-// A statement counts only for the incarnations that it names. Returns whether it counts.
-bool declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoch,
+// A statement counts only for the incarnations that it names.
+void declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoch,
                   Ordering& ordering, step::Outbox& box);
 
 }  // namespace steward::ordering

@@ -13,6 +13,7 @@
 
 #include "common/result.h"
 #include "server/ordering/epoch_config.h"
+#include "server/ordering/recovery/confirmation.h"
 #include "server/step/replicated_state.h"
 #include "server/step/store_layout.h"
 #include "server/step/timer.h"
@@ -24,7 +25,7 @@ class Ordering {
  public:
   struct Options {
     crypto::SiteKeySharePtr share;  // may be null if the ordering is only replayed
-    bool restored = false;          // an operator declares that the store is a backup
+    Confirmation confirmation = Confirmation::kNeeded;
     // It is empty, is in no snapshot, and outlives the ordering. Only the Steward protocol uses it.
     site::BacklogStore* backlog = nullptr;
     // It signs this server's steps in key renewals under the Steward protocol, and may be null.
@@ -36,8 +37,14 @@ class Ordering {
     Sequence wide = 0;
   };
 
-  // What the server knows of a loss from which it, or its site, has not recovered yet.
-  enum class Memory { kIntact, kServerHasLostState, kSiteHasLostState };
+  // What the server knows about the loss of state (docs/protocols/state-loss.md).
+  enum class Memory {
+    kUnconfirmed,
+    kConfirmed,           // The run is confirmed by its site, and its site by the others.
+    kServerHasLostState,  // It recovers.
+    kPeersHaveLostState,  // Its site cannot have a quorum without servers that vote on old copies.
+    kSiteHasLostState,    // Other sites have contradicted its logical machine.
+  };
 
   // Rebuilds the ordering of the cluster's architecture from the store. All references but
   // `stored` outlive it.
@@ -94,11 +101,8 @@ class Ordering {
   // is nullopt if this server cannot take part in quorum reads.
   virtual std::optional<Sequence> read_horizon() const { return std::nullopt; }
   virtual Sequence executed_batches() const { return 0; }
-  // An executor promises nothing, and nobody asks it these two.
-  virtual Memory memory() const { return Memory::kIntact; }
-  // Whether this server may have heard, in this epoch, from that server of its own site, or from
-  // the site of any other.
-  virtual bool has_heard_from(ServerId /*other*/) const { return true; }
+  // An executor promises nothing, and so needs no confirmation.
+  virtual Memory memory() const { return Memory::kConfirmed; }
   virtual Stable stable() const = 0;
   // A server of this site may have to fetch any checkpoint from this sequence number on. If there
   // is none, the newest checkpoint is enough.

@@ -73,6 +73,7 @@ bool binds(const wire::Introduction& body) {
     case wire::Introduction::kDigestAnswer:
     case wire::Introduction::kQuarantineQuestion:
     case wire::Introduction::kQuarantineAnswer:
+    case wire::Introduction::kFounding:
     case wire::Introduction::MESSAGE_NOT_SET:
       return false;
   }

@@ -6,15 +6,15 @@
 namespace steward::ordering {
 
 SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& stored,
-                         bool restored, const EmptyBatches::Options& empty_batch_options,
-                         step::Outbox& box)
+                         Confirmation confirmation,
+                         const EmptyBatches::Options& empty_batch_options, step::Outbox& box)
     : transit(epoch.cluster, box),
       signing(make_threshold_sign(epoch)),
       evidence(signing, epoch.keys, epoch.domain, box),
       convicts(epoch, evidence, box),
       signer(epoch, signing, evidence, box),
-      start_wait(epoch.cluster, epoch.nonce, box),
-      gate(epoch, stored, restored, start_wait, box),
+      start_wait(epoch.cluster, epoch.nonce, confirmation, stored.start, box),
+      gate(epoch, stored, confirmation, start_wait, box),
       window(make_update_window(epoch.cluster)),
       flow(epoch.cluster, window),
       spacing(epoch.cluster, box),
@@ -76,6 +76,13 @@ void SharedParts::seal_output(bool may_promise, step::Output& output) {
   beats.time_work();
   transit.finish(output);
   detours.copy_output(lead.is_busy());
+}
+
+Ordering::Memory SharedParts::memory() const {
+  using enum Ordering::Memory;
+  if (gate.is_recovering()) return kServerHasLostState;
+  if (gate.is_outvoted()) return kPeersHaveLostState;
+  return gate.voting() && !start_wait.waits() ? kConfirmed : kUnconfirmed;
 }
 
 void SharedParts::add_status(wire::PaceStatus& status) const {

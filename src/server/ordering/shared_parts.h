@@ -13,6 +13,7 @@
 #include "server/ordering/last_leaders.h"
 #include "server/ordering/lead/detours.h"
 #include "server/ordering/lead/lead.h"
+#include "server/ordering/ordering.h"
 #include "server/ordering/pace/beats.h"
 #include "server/ordering/pace/impatience.h"
 #include "server/ordering/pace/site_echoes.h"
@@ -29,9 +30,10 @@
 namespace steward::ordering {
 
 struct SharedParts {
-  // `epoch` and `box` outlive this object. `restored` is true if the store is a backup.
-  SharedParts(const EpochConfig& epoch, const step::layout::Stored& stored, bool restored,
-              const EmptyBatches::Options& empty_batch_options, step::Outbox& box);
+  // `epoch` and `box` outlive this object.
+  SharedParts(const EpochConfig& epoch, const step::layout::Stored& stored,
+              Confirmation confirmation, const EmptyBatches::Options& empty_batch_options,
+              step::Outbox& box);
   // The parts refer to each other, so they cannot be copied or moved.
   SharedParts(const SharedParts&) = delete;
   SharedParts& operator=(const SharedParts&) = delete;
@@ -55,6 +57,8 @@ struct SharedParts {
   std::set<ServerId> avoided_servers() const;
   // Ends the step. Promises are withheld unless the server `may_promise`.
   void seal_output(bool may_promise, step::Output& output);
+  // It leaves out what only a logical machine can know.
+  Ordering::Memory memory() const;
   void add_status(wire::PaceStatus& status) const;
   void check_invariants() const;
 

@@ -1,8 +1,8 @@
 # A host environment needs this part for a trusted node too, which must not link the state.
 steward_library(admission
   SOURCES admission.cc epoch/epoch_exchange.cc epoch/epoch_store.cc epoch/outsider.cc
-    epoch/question_routes.cc epoch/renumbering.cc epoch/start_conditions.cc heavy_keys.cc
-    epoch/quarantine.cc upgrade.cc
+    epoch/question_routes.cc epoch/renumbering.cc epoch/store_admission.cc heavy_keys.cc
+    epoch/founder.cc epoch/quarantine.cc upgrade.cc
   DEPS steward_ordering steward_epochs HEADERS wire JOINED)
 steward_library(replica
   SOURCES clock_reporter.cc epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc

@@ -9,10 +9,11 @@
 namespace steward::replica {
 
 // A server answers these even before it has replayed its log.
-inline bool asks_for_status_or_epoch(const verify::ClientInbound& request) {
+inline bool needs_no_state(const verify::ClientInbound& request) {
   const auto* query = std::get_if<wire::Query>(&request);
   return std::holds_alternative<wire::StatusRequest>(request) ||
          std::holds_alternative<verify::EpochAsked>(request) ||
+         std::holds_alternative<verify::FoundingAsked>(request) ||
          (query != nullptr && query->id() == wire::kEpochProbeId);
 }
 

@@ -17,7 +17,6 @@
 #include "server/replica/epoch/joining_server.h"
 #include "server/replica/epoch/outsider.h"
 #include "server/replica/epoch/quarantine.h"
-#include "server/replica/epoch/withheld_output.h"
 #include "server/replica/process_memory.h"
 #include "server/replica/upgrade.h"
 #include "server/state/backlog_records.h"
@@ -68,7 +67,7 @@ class WiredServer final : public Server {
   void start_ordering(const std::optional<wire::StableCheckpoint>& installed);
   bool lacks_initial_state() const;
   bool delays_replay() const { return maintenance_.delays_start() || lacks_initial_state(); }
-  bool delays_start() const { return quarantine_.holds() || (!withheld_ && delays_replay()); }
+  bool delays_start() const { return quarantine_.holds() || delays_replay(); }
   bool wants_snapshot() const {
     return !quarantine_.holds() && (maintenance_.needs_newer_snapshot() || lacks_initial_state());
   }
@@ -111,9 +110,9 @@ class WiredServer final : public Server {
   Quarantine quarantine_;
   state::BacklogRecords own_backlog_{snapshots_.pages().forest()};
   std::unique_ptr<ordering::Ordering> ordering_;
-  bool is_loaded_ = false;                  // the service holds the snapshot
-  bool has_started_ = false;                // the log has been replayed, and the ordering runs
-  std::optional<WithheldOutput> withheld_;  // from a replay in quarantine, until the start
+  bool is_loaded_ = false;      // the service holds the snapshot
+  bool has_started_ = false;    // the log has been replayed, and the ordering runs
+  bool serves_backup_ = false;  // the log has been replayed in quarantine
 };
 
 state::ScrubProgress& scrub_of(ProcessMemory& memory) {
@@ -138,9 +137,10 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
       transfer_(execution_, snapshots_, forks_),
       holder_(execution_, box_),
       reporter_(epoch_, options.signer, execution_, upgrade_, box_),
-      exchange_(chain, chain.current().member(epoch_.self), std::move(options.signer), box_),
+      exchange_(chain, chain.current().member(epoch_.self), memory_->run, std::move(options.signer),
+                box_),
       handover_(epoch_, exchange_, execution_, snapshots_, box_),
-      quarantine_(epoch_, exchange_, box_) {
+      quarantine_(epoch_, exchange_, memory_, box_) {
   execution_.admin_log().continue_from(memory_->admin_commands);
 }
 
@@ -158,7 +158,7 @@ Status WiredServer::open(ordering::Ordering::Options options, const storage::Sto
   upgrade_.open(store);
   transfer_.open(*stored);
   handover_.open(*stored);
-  options.restored = quarantine_.open(*stored, options.restored, memory_);
+  options.confirmation = quarantine_.open(*stored);
   if (Status opened = open_ordering(std::move(options), *stored); !opened) return opened;
   try {
     is_loaded_ = stored->snapshot == 0;
@@ -214,13 +214,20 @@ void WiredServer::replay() {
   execution_.make_replies(true);
 }
 
-// A backup needs the batches in the log too. This is the first thing that its step does.
+// A backup needs the batches in the log too. This is the first thing that its step does, so only
+// what would make the ordering act is dropped.
 void WiredServer::replay_in_quarantine() {
-  if (withheld_ || !quarantine_.holds_used_store() || delays_replay() || !load_snapshot()) return;
+  if (serves_backup_ || !quarantine_.holds_used_store() || delays_replay() || !load_snapshot())
+    return;
   probe<"server in quarantine replays its log for a snapshot">();
   replay();
   store_older_checkpoints();
-  withheld_.emplace(box_.output());
+  serves_backup_ = true;
+  step::Output& out = box_.output();
+  out.sends.clear();
+  out.timers.clear();
+  out.when_durable.clear();
+  out.jobs.clear();
 }
 
 Status WiredServer::replay_only() try {
@@ -256,9 +263,9 @@ void WiredServer::start_ordering(const std::optional<wire::StableCheckpoint>& in
   step::require_loaded(load_snapshot());
   has_started_ = true;
   // An earlier run has logged the commands in the server's own snapshot.
-  if (!installed && !withheld_) (void)execution_.admin_log().take_lines();
+  if (!installed) (void)execution_.admin_log().take_lines();
   const std::size_t statements = box_.output().orders.size();
-  withheld_ ? std::exchange(withheld_, {})->release(box_.output()) : replay();
+  replay();
   std::vector<std::string>& lines = box_.output().orders;
   for (std::string& line : execution_.admin_log().take_lines()) lines.push_back(std::move(line));
   for (std::size_t i = statements; i < lines.size(); ++i) lines[i] += " (replayed at the start)";
@@ -358,36 +365,32 @@ void WiredServer::on_server_message(const FromServer& input) {
 
 void WiredServer::on_client_message(const FromClient& input) {
   const step::ConnectionId connection = input.connection;
-  const bool needs_state =
-      !quarantine_.takes(*input.message) && !asks_for_status_or_epoch(*input.message);
   const bool is_backup = std::holds_alternative<wire::SnapshotRequest>(*input.message);
   if (is_backup) replay_in_quarantine();
-  if (!has_started_ && needs_state && !(is_backup && withheld_)) return;
+  if (!has_started_ && !needs_no_state(*input.message) && !(is_backup && serves_backup_)) return;
   if (!upgrade_.serves(execution_.rules()) && needs_newest_version(*input.message)) return;
-  const Overloaded take{[&](const verify::CheckedUpdate& in) { on_update(connection, in); },
-                        [&](const wire::Query& in) { on_query(connection, in); },
-                        [&](const wire::SnapshotRequest& in) {
-                          if (execution_.has_state()) holder_.on_request(connection, in);
-                        },
-                        [&](const verify::EpochAsked& in) {
-                          handover_.on_request(connection, in, [this] { return status(); });
-                        },
-                        [&](const verify::RefreshOrdered& in) {
-                          ordering::renew_keys(connection, in, *ordering_, box_);
-                        },
-                        [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
-                        [&](const wire::LeadRequest& in) {
-                          ordering_->move_lead(in);
-                          box_.tell_status(connection, in.id(), status());
-                        },
-                        [&](const verify::CopiesAttested& in) {
-                          quarantine_.attest(in);
-                          box_.tell_status(connection, in.request.id(), status());
-                        },
-                        [&](const verify::DeclaredGone& in) {
-                          quarantine_.declare_gone(in, *ordering_);
-                          box_.tell_status(connection, in.request.id(), status());
-                        }};
+  const Overloaded take{
+      [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
+      [&](const wire::Query& in) { on_query(connection, in); },
+      [&](const wire::SnapshotRequest& in) {
+        if (execution_.has_state()) holder_.on_request(connection, in);
+      },
+      [&](const verify::EpochAsked& in) {
+        handover_.on_request(connection, in, [this] { return status(); });
+      },
+      [&](const verify::RefreshOrdered& in) {
+        ordering::renew_keys(connection, in, *ordering_, box_);
+      },
+      [&](const wire::StatusRequest& in) { on_status_request(connection, in); },
+      [&](const wire::LeadRequest& in) {
+        ordering_->move_lead(in);
+        box_.tell_status(connection, in.id(), status());
+      },
+      [&](const verify::FoundingAsked& in) { quarantine_.on_request(connection, in); },
+      [&](const verify::DeclaredGone& in) {
+        ordering::declare_gone(in, epoch_, *ordering_, box_);
+        box_.tell_status(connection, in.request.id(), status());
+      }};
   std::visit(take, *input.message);
 }
 
@@ -404,6 +407,7 @@ void WiredServer::on_update(step::ConnectionId connection, const verify::Checked
 }
 
 void WiredServer::on_query(step::ConnectionId connection, const wire::Query& query) {
+  if (quarantine_.holds()) return quarantine_.answer_probe(connection, query.id());
   if (!wire::is_probe(query)) {
     if (execution_.holds_back_reads()) return box_.count(state::counters::kHeldBackByRestore);
     if (!execution_.has_state() || !ordering_->may_read())
@@ -450,7 +454,8 @@ void WiredServer::on_timer(step::TimerName timer, UnixMs clock) {
     case Own::kNewerSnapshot:
       return ask_for_newer_snapshot();
     case Own::kQuarantine:
-      return quarantine_.on_timer();
+    case Own::kFoundingStored:
+      return quarantine_.on_timer(type);
     case Own::kSpace:
       const auto [local, wide] = ordering_->stable();
       return checkpoints_.on_timer(number, {local, wide}, maintenance_.repaired_bytes());
@@ -462,7 +467,7 @@ void WiredServer::on_fetched(const step::Fetched& fetched) {
     ordering_->on_fetched(fetched);
     return transfer_.release_replaced();
   }
-  if (!fetched.certificate || withheld_) return;
+  if (!fetched.certificate || quarantine_.holds()) return;
   transfer_.replace_stored();
   is_loaded_ = false;
   start_ordering(fetched.certificate);
@@ -588,8 +593,8 @@ Result<std::unique_ptr<Server>> Server::open(Options options, const storage::Sto
   if (!options.chain) options.chain.emplace(options.config, options.keys);
   if (is_removed(options)) return std::unique_ptr<Server>(std::make_unique<Outsider>(options));
   if (is_outsider(options)) return open_joining_server(std::move(options), store);
-  ordering::Ordering::Options of_ordering{
-      .share = std::move(options.share), .restored = options.restored, .signer = options.signer};
+  ordering::Ordering::Options of_ordering{.share = std::move(options.share),
+                                          .signer = options.signer};
   auto server = std::make_unique<WiredServer>(options, *options.chain);
   const Status status = server->open(std::move(of_ordering), store);
   if (!status) return status.error();

@@ -67,8 +67,7 @@ class Server {
     std::uint64_t nonce = 0;
     state::RecordOptions records = {};
     state::ClientTable::Limits table = {};
-    bool restored = false;  // an operator declares that the store is a backup
-    // The store has entered its last epoch (epoch/epoch_store.h), and `config`, `self` and `keys`
+    // The host has prepared the store (epoch/store_admission.h), and `config`, `self` and `keys`
     // are those of this server's seat. Without a chain, they are those of the first epoch.
     std::optional<epochs::Chain> chain = {};
     std::shared_ptr<const crypto::Signer> signer = {};  // of its identity key; null in a tool

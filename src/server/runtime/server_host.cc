@@ -44,11 +44,11 @@ bool is_plain_query(BytesView frame) {
          wire::is_ours(wire::schema_of<wire::ClientMessage>(), frame);
 }
 
-std::uint64_t draw_nonce() {
-  return read_u64(crypto::SecretBytes::random(sizeof(std::uint64_t)).view(), 0);
-}
-
 }  // namespace
+
+std::uint64_t draw_nonce() {
+  return read_u64(crypto::SecretBytes::random(sizeof(std::uint64_t)).view(), 0) | 1;
+}
 
 ServerHost::ServerHost(ServerHostOptions options)
     : options_(std::move(options)),
@@ -102,7 +102,7 @@ Status ServerHost::open() {
                                           std::move(options_.state_machine),
                                           draw_nonce(),
                                           options_.records};
-  options_.start_conditions->apply_to(server_options);
+  server_options.hears_convicted = options_.hears_convicted;
   server_options.chain = options_.chain;
   server_options.memory = options_.memory;
   server_options.invitation = options_.invitation;
@@ -395,7 +395,6 @@ void ServerHost::step(replica::Input input) {
 
 void ServerHost::follow_start() {
   if (failed_ || server_->waits_for_repair()) return;
-  options_.start_conditions->on_started();
   operators_.open_index();
 }
 

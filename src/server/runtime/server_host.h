@@ -34,6 +34,9 @@
 
 namespace steward::runtime {
 
+// A random number, which is not 0.
+std::uint64_t draw_nonce();
+
 class ServerHost {
  public:
   // Recovers from the store, listens and takes part.

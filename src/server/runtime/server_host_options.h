@@ -10,7 +10,6 @@
 #include "crypto/key_directory.h"
 #include "crypto/signature.h"
 #include "net/links.h"
-#include "server/replica/epoch/start_conditions.h"
 #include "server/replica/server.h"
 #include "server/runtime/stuck_watch.h"
 #include "server/runtime/telemetry.h"
@@ -41,8 +40,7 @@ struct ServerHostOptions {
   state::RecordOptions records;
   std::shared_ptr<replica::ProcessMemory> memory;    // as in replica::Server::Options
   std::shared_ptr<Telemetry::Lasting> measurements;  // of the process's earlier hosts; optional
-  // Not null. It outlives the host, and nobody else uses it meanwhile.
-  replica::StartConditions* start_conditions = nullptr;
+  bool hears_convicted = false;                      // as in replica::Server::Options
   std::size_t verify_threads = 1;
   std::size_t signing_threads = 1;
   // Called once, from any thread, when the server cannot go on (its disk failed). If the code is

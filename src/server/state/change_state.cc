@@ -29,6 +29,22 @@ std::map<Bytes, bool> awaited_members(const wire::Change& change, const wire::Al
   return members;
 }
 
+// The ticket of each next voter, or null if it has none. It fails for any further ticket.
+using TicketsOfVoters = std::map<Bytes, const wire::Ticket*>;
+Result<TicketsOfVoters> tickets_of_voters(const wire::Change& change, const wire::AllReady& ready) {
+  TicketsOfVoters tickets;
+  for (const wire::KeysOfSite& site : change.next().sites()) {
+    for (const Bytes& key : site.servers()) tickets[key] = nullptr;
+  }
+  for (const wire::Ticket& ticket : ready.tickets()) {
+    const auto voter = tickets.find(ticket.key());
+    if (voter == tickets.end() || std::exchange(voter->second, &ticket) != nullptr) {
+      return bad_input("only the next voters can have a ticket, and each only one");
+    }
+  }
+  return tickets;
+}
+
 // A majority of the servers in a majority of the sites includes a correct server, under every
 // protocol. The members that are left by any tolerable absence are such a majority.
 bool includes_correct(const wire::Configuration& next, const std::map<Bytes, bool>& members) {
@@ -42,7 +58,8 @@ bool includes_correct(const wire::Configuration& next, const std::map<Bytes, boo
 // Below their cluster version, these fields get the refusal that the release of the log gave.
 bool has_later_fields(const wire::ChangeStep& step, Rules rules) {
   return (step.has_turn() && !rules.has(Feature::kOwnProposals)) ||
-         (step.finish().has_absent() && !rules.has(Feature::kAbsenceAtFinish));
+         (step.finish().has_absent() && !rules.has(Feature::kAbsenceAtFinish)) ||
+         (!step.finish().tickets().empty() && !rules.has(Feature::kTickets));
 }
 
 // Otherwise any one operator can withdraw a change, and so nothing is gained by restraining it.
@@ -147,7 +164,7 @@ Result<std::string> ChangeState::take(BytesView encoded, const Bytes& sender, Se
   if (has_later_fields(*step, rules)) return bad_input("malformed step of a change");
   if (page_.ended_at() > 0) return bad_input("another change has just come into force");
   if (step->has_propose()) return propose(*step, sender, rules);
-  if (step->has_finish()) return finish(step->finish(), sequence);
+  if (step->has_finish()) return finish(step->finish(), sequence, rules);
   return std::string();
 }
 
@@ -224,7 +241,8 @@ void ChangeState::decide(const wire::Change& change, const wire::SignedChange& s
   if (change.has_next()) *page_.mutable_pending() = signed_change;
 }
 
-Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence sequence) {
+Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence sequence,
+                                        Rules rules) {
   const wire::SignedChange& pending = page_.pending();
   wire::Change change;
   if (!page_.has_pending() || !change.ParseFromString(pending.change())) {
@@ -240,13 +258,20 @@ Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence se
     return bad_input("too many members are listed as absent");
   }
   const Bytes cluster = keys_->cluster_id().str();
-  const Bytes with_state = wire::ready_statement(cluster, pending.change(), ready.state(), absent);
-  const Bytes without_state = wire::ready_statement(cluster, pending.change(), {}, absent);
+  const auto tickets = tickets_of_voters(change, ready);
+  if (!tickets) return tickets.error();
   for (const wire::KeySignature& one : ready.signatures()) {
     const auto member = awaited.extract(one.key());
-    if (member.empty() ||
-        !keys_->signatures->verify(one.key(), member.mapped() ? with_state : without_state,
-                                   one.signature())) {
+    const bool is_voter = tickets->contains(one.key());
+    const wire::Ticket* ticket = is_voter ? tickets->at(one.key()) : nullptr;
+    if (is_voter && ticket == nullptr && rules.has(Feature::kTickets)) {
+      return bad_input("a voter that is ready has no ticket");
+    }
+    const bool holds_state = !member.empty() && member.mapped();
+    const Bytes statement =
+        wire::ready_statement(cluster, pending.change(),
+                              holds_state ? ready.state() : wire::SharedState(), absent, ticket);
+    if (member.empty() || !keys_->signatures->verify(one.key(), statement, one.signature())) {
       return bad_input("the members are ready for another change than the pending one");
     }
   }
@@ -254,6 +279,7 @@ Result<std::string> ChangeState::finish(const wire::AllReady& ready, Sequence se
   probe<"epoch ends">();
   if (absent != nullptr) probe<"change is finished without a member that it has waited for">();
   page_.set_ended_at(sequence);
+  *page_.mutable_tickets() = ready.tickets();
   return "finish " + name_of_change(pending.change());
 }
 

@@ -47,7 +47,7 @@ class ChangeState {
   Result<std::string> take(BytesView encoded, const Bytes& sender, Sequence sequence, Rules rules);
   Result<std::string> propose(const wire::ChangeStep& step, const Bytes& sender, Rules rules);
   Result<std::string> support(const wire::ChangeStep& step, const wire::Change& change);
-  Result<std::string> finish(const wire::AllReady& ready, Sequence sequence);
+  Result<std::string> finish(const wire::AllReady& ready, Sequence sequence, Rules rules);
   void decide(const wire::Change& change, const wire::SignedChange& signed_change);
   bool may_mark(const Bytes& sender);
 

@@ -65,6 +65,7 @@ enum class TimerClass : std::uint64_t {
   kQuarantine,
   kSpacing,
   kSpareEvents,
+  kFoundingStored,
 };
 constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {
   return static_cast<std::uint64_t>(timer_class) << 56 | number;

@@ -97,8 +97,12 @@ void put_start(const wire::StartRecord& record, storage::WriteBatch& batch) {
 
 void erase_start(storage::WriteBatch& batch) { erase_range("v", "w", batch); }
 
-void put_quarantine(const std::optional<wire::Quarantine>& record, storage::WriteBatch& batch) {
-  batch.puts.emplace_back("Q", record ? std::optional(record->SerializeAsString()) : std::nullopt);
+void put_quarantine(const wire::Quarantine& record, storage::WriteBatch& batch) {
+  batch.puts.emplace_back("Q", record.SerializeAsString());
+}
+
+void put_founding(const wire::Founding& founding, storage::WriteBatch& batch) {
+  batch.puts.emplace_back("F", founding.SerializeAsString());
 }
 
 void put_digest(std::uint32_t slot, Sequence sequence, const crypto::Digest& digest,
@@ -148,7 +152,7 @@ void erase_passed(Sequence position, storage::WriteBatch& batch) {
 }
 
 void erase_epoch(storage::WriteBatch& batch) {
-  for (const char letter : std::string_view("EGLWXbefgilprsvwxyz")) {
+  for (const char letter : std::string_view("EFGLWXbefgilprsvwxyz")) {
     erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
   }
 }
@@ -215,6 +219,7 @@ Status load_lives(const storage::Store& store, Stored& stored) {
   for (const Status& status : {load_single(store, "i", "life", stored.own_life),
                                load_single(store, "v", "start record", stored.start),
                                load_single(store, "Q", "quarantine record", stored.quarantine),
+                               load_single(store, "F", "founding", stored.founding),
                                load_single(store, "z", "fork record", stored.fork)}) {
     if (!status) return status;
   }
@@ -272,6 +277,14 @@ Status load_snapshot(const storage::Store& store, Stored& stored) {
 }
 
 }  // namespace
+
+Result<wire::Quarantine> load_quarantine(const storage::Store& store) {
+  std::optional<wire::Quarantine> record;
+  if (Status status = load_single(store, "Q", "quarantine record", record); !status) {
+    return status.error();
+  }
+  return record.value_or(wire::Quarantine());
+}
 
 Result<Stored> load(const storage::Store& store) {
   Stored stored;

@@ -26,11 +26,13 @@
 //   c <epoch:4>               EpochLink that leads on from that epoch
 //                             (server/replica/epoch/epoch_store.h)
 //   C                         <epoch:4> of the log and the snapshot, unless that is the first
-//   P <epoch:4>               <digest:32> of the change witnessed in that epoch (epoch_store.h)
+//   P <epoch:4>               <digest:32> of the change that a release before 0.6 witnessed in that
+//                             epoch (server/replica/epoch/store_admission.h)
 //   h <position:8> <key:4>    pages of a state that passes between epochs
 //                             (server/state/stored_states.h)
-//   Q                         Quarantine: whether the server may take part
+//   Q                         Quarantine: the store's token, and whether it is admitted
 //                             (server/replica/epoch/quarantine.h)
+//   F                         Founding that the store has signed (server/replica/epoch/founder.h)
 //   z                         ForkStatus: an alarm, or why the server has stopped (fork_watch.h)
 #pragma once
 
@@ -72,7 +74,8 @@ void put_life(ServerIndex server, const wire::Life& life, storage::WriteBatch& b
 void put_said(ServerIndex server, const Bytes& said, storage::WriteBatch& batch);
 void put_start(const wire::StartRecord& record, storage::WriteBatch& batch);
 void erase_start(storage::WriteBatch& batch);
-void put_quarantine(const std::optional<wire::Quarantine>& record, storage::WriteBatch& batch);
+void put_quarantine(const wire::Quarantine& record, storage::WriteBatch& batch);
+void put_founding(const wire::Founding& founding, storage::WriteBatch& batch);
 void put_digest(std::uint32_t slot, Sequence sequence, const crypto::Digest& digest,
                 storage::WriteBatch& batch);
 void put_fork(const wire::ForkStatus& fork, storage::WriteBatch& batch);
@@ -127,13 +130,12 @@ struct Stored {
   std::map<ServerIndex, Bytes> said;
   std::optional<wire::StartRecord> start;
   std::optional<wire::Quarantine> quarantine;
+  std::optional<wire::Founding> founding;
   std::optional<wire::ForkStatus> fork;
   std::map<Sequence, Bytes> digests;
   std::map<Sequence, std::map<PageKey, Bytes>> passed;  // by position
-
-  // Whether the server has left no trace of having run in this epoch.
-  bool is_blank() const { return !own_life && records.empty() && snapshot == 0; }
 };
 Result<Stored> load(const storage::Store& store);
+Result<wire::Quarantine> load_quarantine(const storage::Store& store);  // empty if there is none
 
 }  // namespace steward::step::layout

@@ -23,7 +23,8 @@ enum class ServerTimer {
   kRepair,
   kNewerSnapshot,
   kSpace,
-  kQuarantine
+  kQuarantine,
+  kFoundingStored
 };
 
 // replica::Handover handles these for a server.
@@ -40,7 +41,8 @@ enum class NodeTimer {
   kEpochPoll,
   kEpochRelay,
   kPosition,
-  kQuarantine
+  kQuarantine,
+  kFoundingStored
 };
 
 // delivery::ExecutorOrdering handles these.
@@ -165,6 +167,8 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kQuarantine: return among<Own>(ServerTimer::kQuarantine, NodeTimer::kQuarantine);
     case kSpacing: return among<Own>(SharedTimer::kSpacing);
     case kSpareEvents: return among<Own>(ComposedTimer::kSpareEvents);
+    case kFoundingStored:
+      return among<Own>(ServerTimer::kFoundingStored, NodeTimer::kFoundingStored);
   }
   // clang-format on
   return std::nullopt;

@@ -97,9 +97,9 @@ Node::Node(Options& options, const step::layout::Stored& stored)
     : epoch_(replica::take_epoch(options)),
       box_(epoch_.self, epoch_.site().servers.size()),
       upgrade_(epoch_, options.serves_old_version, box_),
-      exchange_(*options.chain, options.chain->current().member(epoch_.self),
+      exchange_(*options.chain, options.chain->current().member(epoch_.self), options.memory->run,
                 std::move(options.signer), box_),
-      quarantine_(epoch_, exchange_, box_),
+      quarantine_(epoch_, exchange_, options.memory, box_),
       table_(*epoch_.keys, options.table, box_,
              crypto::Digest::from(options.chain->current().initial_state().digest())),
       reports_(epoch_.site()),
@@ -107,10 +107,8 @@ Node::Node(Options& options, const step::layout::Stored& stored)
       forks_(epoch_.cluster, box_),
       relay_(epoch_.cluster, box_),
       transfers_(epoch_, table_, snapshots_, reports_, forks_, relay_, box_),
-      ordering_(
-          epoch_,
-          {std::move(options.share), quarantine_.open(stored, options.restored, options.memory)},
-          stored, {table_, table_, table_, snapshots_, transfers_}, box_),
+      ordering_(epoch_, {std::move(options.share), quarantine_.open(stored)}, stored,
+                {table_, table_, table_, snapshots_, transfers_}, box_),
       feed_(epoch_, ordering_.machine(), table_.change(), reports_, box_),
       pace_(box_),
       log_check_(epoch_, box_) {}
@@ -233,7 +231,7 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
   const bool needs_ordering = std::holds_alternative<verify::CheckedUpdate>(message) ||
                               std::holds_alternative<verify::RefreshOrdered>(message) ||
                               std::holds_alternative<verify::DeclaredGone>(message);
-  if (!has_started_ && needs_ordering && !quarantine_.takes(message)) return;
+  if (!has_started_ && needs_ordering) return;
   if (!upgrade_.serves(table_.rules()) && replica::needs_newest_version(message)) return;
   const Overloaded take{
       [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
@@ -248,12 +246,9 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
         ordering_.move_lead(in);
         box_.tell_status(connection, in.id(), status());
       },
-      [&](const verify::CopiesAttested& in) {
-        quarantine_.attest(in);
-        box_.tell_status(connection, in.request.id(), status());
-      },
+      [&](const verify::FoundingAsked& in) { quarantine_.on_request(connection, in); },
       [&](const verify::DeclaredGone& in) {
-        quarantine_.declare_gone(in, ordering_);
+        ordering::declare_gone(in, epoch_, ordering_, box_);
         box_.tell_status(connection, in.request.id(), status());
       }};
   std::visit(take, message);
@@ -278,11 +273,7 @@ void Node::on_update(step::ConnectionId connection, const verify::CheckedUpdate&
 void Node::on_query(step::ConnectionId connection, const wire::Query& query) {
   if (!wire::is_probe(query)) return box_.count(counters::kReadAtNode);
   if (!upgrade_.serves(table_.rules()) && query.id() != wire::kEpochProbeId) return;
-  step::ToClient answer{connection, {}, {}};
-  wire::QueryReply& reply = *answer.message.mutable_query_reply();
-  reply.set_id(query.id());
-  reply.set_epoch(exchange_.chain().current().number);
-  box_.output().to_clients.push_back(std::move(answer));
+  quarantine_.answer_probe(connection, query.id());
 }
 
 void Node::on_question(step::ConnectionId connection, const verify::EpochAsked& asked) {
@@ -324,7 +315,8 @@ void Node::on_timer(step::TimerName timer) {
     case Own::kEpochRelay:
       return exchange_.on_timer(type);
     case Own::kQuarantine:
-      return quarantine_.on_timer();
+    case Own::kFoundingStored:
+      return quarantine_.on_timer(type);
     case Own::kPosition:
       feed_.on_position_timer();
       voted_for_ = 0;  // The last votes may have been lost.
@@ -335,7 +327,6 @@ void Node::on_timer(step::TimerName timer) {
 // --- the end of a step
 
 step::Output Node::finish_step() {
-  if (!has_started_ && !quarantine_.holds()) start_ordering();
   if (!has_started_) {
     exchange_.finish_step();
     return std::exchange(box_.output(), {});

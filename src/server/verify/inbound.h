@@ -154,8 +154,8 @@ struct DeclaredGone {
   Bytes client;
 };
 
-struct CopiesAttested {
-  wire::CopiesRequest request;
+struct FoundingAsked {
+  wire::FoundingRequest request;
   Bytes client;  // This is an operator's key.
 };
 
@@ -167,6 +167,6 @@ struct EpochAsked {
 
 using ClientInbound =
     std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered, DeclaredGone,
-                 CopiesAttested, wire::SnapshotRequest, wire::LeadRequest, EpochAsked>;
+                 FoundingAsked, wire::SnapshotRequest, wire::LeadRequest, EpochAsked>;
 
 }  // namespace steward::verify

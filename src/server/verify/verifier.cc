@@ -503,8 +503,8 @@ Result<ClientInbound> Verifier::take_command(BytesView client, wire::ClientMessa
     if (!status) return status.error();
     return ClientInbound(message.lead_request());
   }
-  if (message.has_copies_request() && keys_->is_operator(client)) {
-    return ClientInbound(CopiesAttested{message.copies_request(), Bytes(client)});
+  if (message.has_founding_request() && keys_->is_operator(client)) {
+    return ClientInbound(FoundingAsked{message.founding_request(), Bytes(client)});
   }
   if (message.has_gone_request()) {
     if (Status status = check_gone(message.gone_request(), client, work); !status) {

@@ -65,6 +65,7 @@ enum class Most {
   kReports,  // of a quorum, with the constraints of sites
   kDetour,
   kSignedDetour,
+  kWholeFounding,
   kFrame,
 };
 
@@ -107,6 +108,8 @@ std::size_t most_bytes(Most most, std::size_t quorum, std::size_t checkpoint_int
       return limits::kMaxDetourBytes;
     case Most::kSignedDetour:
       return limits::kMaxDetourBytes + kAround;
+    case Most::kWholeFounding:
+      return limits::kMaxFoundingBytes;
     case Most::kFrame:
       return limits::kMaxFrameBytes;
   }
@@ -192,6 +195,8 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
       {KIND_INTRODUCTION, I::kQuarantineQuestion, kAll, kAnySite, kNot, kNothing, kLittle,
        &V::take_introduction},
       {KIND_INTRODUCTION, I::kQuarantineAnswer, kAll, kAnySite, kNot, kNothing, kLittle,
+       &V::take_introduction},
+      {KIND_INTRODUCTION, I::kFounding, kAll, kAnySite, kNot, kNothing, kWholeFounding,
        &V::take_introduction},
       // The site as one machine.
       {KIND_TIMER_EXPIRED, 0, kComposed, kSite, kNow, kNothing, kLittle, &V::take_timer},

@@ -22,9 +22,9 @@ class MisleadQuarantine final : public Strategy {
     if (parcel.message.kind == wire::KIND_INTRODUCTION &&
         body.ParseFromString(parcel.message.body) && body.has_quarantine_answer()) {
       wire::QuarantineAnswer& answer = *body.mutable_quarantine_answer();
-      answer.set_is_intact(admits_);
-      answer.set_has_heard(!admits_);
-      answer.set_has_ended(!admits_);
+      answer.set_is_witness(admits_);
+      answer.set_is_admitted(admits_);
+      answer.set_is_unused(admits_);
       parcel.message.body = body.SerializeAsString();
       if (parcel.to.site == scene.self.site) replay(scene, parcel.to, out);
     }

@@ -134,7 +134,7 @@ std::string Corruption::corrupt_with_drawn_attacks(const std::vector<ServerId>& 
     draw_timing_strategies(insight_into(cluster_, env_.events), env_.config, false,
                            apart_for_timing(random_), strategies);
   }
-  if (env_.config.epoch_recovery && !is_executor) {
+  if (!is_executor) {
     strategies.push_back(mislead_quarantine(random_.below(3) != 0));
   }
   if (clients_.has_followers()) strategies.push_back(mislead_followers());

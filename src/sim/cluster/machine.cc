@@ -4,7 +4,9 @@
 
 #include "common/check.h"
 #include "crypto/key_directory.h"
+#include "server/replica/epoch/store_admission.h"
 #include "server/replica/process_memory.h"
+#include "server/step/store_layout.h"
 #include "server/trusted/node.h"
 #include "sim/checks/convict_check.h"
 #include "sim/checks/durability.h"
@@ -49,6 +51,17 @@ Machine::Machine(ServerId self, Identity identity, const Environment& environmen
       cpu_(env_.events, env_.cores),
       disk_(env_.events, disk) {
   take_seat();
+  if (env_.is_founded && seat_.is_current && seat_.epoch->number == 0) skip_founding();
+}
+
+void Machine::skip_founding() {
+  wire::Quarantine admitted;
+  admitted.set_token(++runs_);
+  storage::WriteBatch batch;
+  step::layout::put_quarantine(admitted, batch);
+  (void)disk_.write(batch, true);
+  memory_ = std::make_shared<replica::ProcessMemory>();
+  memory_->run = {.token = runs_, .nonce = runs_, .confirmed_in = 0};
 }
 
 void Machine::take_seat() {
@@ -94,8 +107,12 @@ void Machine::mend() {
 }
 
 Result<std::unique_ptr<replica::Server>> Machine::open() {
-  if (!start_conditions_) start_conditions_.emplace(is_declared_restored_, hears_convicted_);
-  auto chain = start_conditions_->enter(disk_, chain_file_.value_or(identity_.chain), key_);
+  if (!memory_) {
+    memory_ = std::make_shared<replica::ProcessMemory>();
+    memory_->is_restored = is_declared_restored_;
+  }
+  auto chain =
+      replica::prepare_store(disk_, chain_file_.value_or(identity_.chain), key_, ++runs_, *memory_);
   if (!chain) return chain.error();
   chain_file_ = chain_ = std::move(*chain);
   take_seat();
@@ -111,9 +128,8 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.nonce = ++runs_;
   options.table = env_.table;
   options.serves_old_version = !*env_.is_upgraded;
-  start_conditions_->apply_to(options);
+  options.hears_convicted = hears_convicted_;
   convict_check_ = std::make_shared<ConvictCheck>(options, *checker_);
-  if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
   options.memory = memory_;
   if (is_trusted_node()) return trusted::open_node(std::move(options), disk_);
   options.state_machine = env_.new_state_machine(config(), *options.keys, seat_.epoch->number);
@@ -188,7 +204,6 @@ bool Machine::abandons(step::Output& output) {
 }
 
 void Machine::crash(Random& random) {
-  if (!abandoned_) start_conditions_.reset();
   if (running() && !abandoned_ && server_->voting()) is_declared_restored_ = false;
   if (running()) network_.transport().stop(self_);
   server_.reset();
@@ -513,7 +528,6 @@ void Machine::tell(const step::Output& output) const {
 }
 
 void Machine::observe(const step::Output& output) {
-  if (!server_->waits_for_repair()) start_conditions_->on_started();
   if (env_.tell) tell(output);
   if (*env_.is_upgraded) check_upgrade(self_, *server_, disk_, output, env_.checker);
   checker_->effects().note_rules(env_.checker.rules(), env_.checker.agreed());

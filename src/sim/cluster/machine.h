@@ -8,7 +8,6 @@
 #include <optional>
 
 #include "crypto/caching_signer.h"
-#include "server/replica/epoch/start_conditions.h"
 #include "server/replica/heavy_keys.h"
 #include "server/replica/server.h"
 #include "server/verify/verifier.h"
@@ -57,6 +56,7 @@ struct Environment {
   std::size_t bad_client_bytes = 0;  // added to each value that a bad client writes
   SharedCores* cores = nullptr;
   WallClocks clocks = {};
+  bool is_founded = true;  // as in WorldOptions
   // Until the upgrade, servers serve the cluster's first version, to write a log of that version.
   std::shared_ptr<bool> is_upgraded = std::make_shared<bool>(false);
 };
@@ -116,7 +116,7 @@ class Machine {
   void wipe() { replace_disk({}); }
   void replace_disk(Disk::Image image) {
     disk_.replace(std::move(image));
-    start_conditions_.reset();
+    memory_.reset();  // No process lives through that.
   }
   void restore() { replace_disk(backup_); }
   // Each new process says that the disk is a backup, until one crashes that has voted.
@@ -184,6 +184,7 @@ class Machine {
   Adversary& adversary() { return adversary_->in(config()); }
   bool can_be_ambushed() const;
   void take_seat();
+  void skip_founding();
   Result<std::unique_ptr<replica::Server>> open();
   void store(step::Output& output, std::vector<step::Outgoing> promises);
   Duration verify(ServerId from, const Bytes& frame, const Slot& input,
@@ -233,7 +234,6 @@ class Machine {
   bool is_declared_restored_ = false;
   bool hears_convicted_ = false;
   std::shared_ptr<ConvictCheck> convict_check_;  // of this run, if the server is correct
-  std::optional<replica::StartConditions> start_conditions_;  // for as long as its process lives
   bool has_handed_over_ = false;
   bool has_rotted_ = false;
   std::shared_ptr<replica::ProcessMemory> memory_;

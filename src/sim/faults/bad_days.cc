@@ -260,7 +260,7 @@ void demand_second_failover(World& world, Random random, Duration bound) {
   world.run_for(random.between(kShortestAbsence, kLongestAbsence));
   world.heal();
   // Under strict recovery, servers that restart would wait for the dead one or for an operator.
-  if (config.sites[absent].faults > 0 && !config.strict_recovery && random.below(2) == 0) {
+  if (config.sites[absent].faults > 0 && random.below(2) == 0) {
     inject_noted(world, Crash{any_voter(config, absent, random)});
   }
   if (!demand_writes(world, sites, "after a long outage")) return;

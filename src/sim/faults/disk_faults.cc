@@ -22,16 +22,15 @@ constexpr Duration kQuarantineWatch = 50ms;
 bool is_in_quarantine(Machine& host) {
   if (!host.is_member()) return true;
   if (host.running()) return host.server().status().has_quarantine();
-  if (!Rules(host.chain().current().keys->rules).has(Feature::kEpochRecovery)) return false;
   const auto stored = step::layout::load(host.disk());
   if (!stored) return true;
   return stored->quarantine ? stored->quarantine->reason() != wire::QUARANTINE_NONE
-                            : stored->is_blank();
+                            : !stored->own_life;
 }
 
 bool is_in_first_quarantine(Machine& host) {
   const auto stored = step::layout::load(host.disk());
-  return host.epoch() == 0 && stored && stored->is_blank() && is_in_quarantine(host);
+  return host.epoch() == 0 && stored && !stored->own_life && is_in_quarantine(host);
 }
 
 }  // namespace
@@ -61,7 +60,6 @@ void DiskFaults::apply(const Rollback& fault) {
 std::set<ServerId> DiskFaults::quarantined_of(SiteId site) const {
   std::set<ServerId> servers;
   const epochs::Epoch& now = cluster_.chain().current();
-  if (!now.config.epoch_recovery) return servers;
   for (const epochs::Member& member : now.members()) {
     if (member.id.site != site || member.role == epochs::Role::kExecutor) continue;
     if (is_in_quarantine(cluster_.host(member.key))) servers.insert(member.id);
@@ -92,8 +90,7 @@ bool DiskFaults::has_no_faulty_server(SiteId site) {
 
 bool DiskFaults::may_need_readmission(SiteId site) const {
   const ClusterConfig& config = cluster_.chain().current().config;
-  return config.epoch_recovery &&
-         (lost_site() == site || exemptions::late_site_needs_readmission(config));
+  return (lost_site() == site || exemptions::late_site_needs_readmission(config));
 }
 
 bool DiskFaults::was_lost_unheard(SiteId site) const {

@@ -27,9 +27,7 @@ bool all_correct_servers_vote_in(const World& world, SiteId site) {
 
 }  // namespace
 
-Readmitter::Readmitter(World& world) : world_(world) {
-  if (world.config().epoch_recovery) watch_status();
-}
+Readmitter::Readmitter(World& world) : world_(world) { watch_status(); }
 
 // A site that has restarted may wait for the lost one, and is needed to order the change.
 void Readmitter::watch_status() {

@@ -51,9 +51,7 @@ void restore_all_machines(World& world) {
   for (Machine* host : hosts) world.supervisor().crash(*host);
   world.run_for(kCopyingTime);
   for (Machine* host : hosts) {
-    host->declare_restored();
     world.supervisor().start(*host);
-    host->declare_restored(false);
   }
   world.run_for(kRevivalStep);
 }
@@ -64,23 +62,11 @@ void ask_for_snapshot(World& world, Machine& host) {
   send_as_client(world, host, *world.chain().current().keys->operators.begin(), message);
 }
 
-void attest_all_copies(World& world, const Bytes& client) {
-  for (Machine* host : hosts_of_members(world)) {
-    if (!host->running()) continue;
-    const wire::Quarantine quarantine = host->server().status().quarantine();
-    wire::ClientMessage message;
-    message.mutable_copies_request()->add_runs(quarantine.run());
-    if (quarantine.has_run()) send_as_client(world, *host, client, message);
-  }
-}
-
 void demand_revival(World& world, Random random, Duration bound) {
   // The copy of a server that is still recovering from a lost disk would not be complete.
   const Duration give_up = world.now() + kWaitForRecoveries;
   while (!does_whole_cluster_vote(world) && world.now() < give_up) world.run_for(kRevivalStep);
-  const epochs::EpochPtr now = world.chain().epochs().back();
-  if (!now->config.epoch_recovery || now->config.sites.size() == 1 ||
-      !Rules(now->keys->rules).has(Feature::kAttestedCopies) || !does_whole_cluster_vote(world)) {
+  if (!does_whole_cluster_vote(world)) {
     return world.miss_premise();
   }
   world.start_clients();
@@ -89,17 +75,9 @@ void demand_revival(World& world, Random random, Duration bound) {
   for (Machine* host : hosts_of_members(world)) {
     if (random.below(2) == 0) ask_for_snapshot(world, *host);
   }
-  std::vector<Bytes> operators(now->keys->operators.begin(), now->keys->operators.end());
-  operators.resize(now->keys->operators_needed);
-  for (std::size_t i = 1; i < operators.size(); ++i) attest_all_copies(world, operators[i]);
-  world.run_for(kRevivalStep);
-  if (!all_correct_voters(world, [](const auto& status) { return status.has_quarantine(); })) {
-    return world.checker().violation("quarantine: a copy takes part before it is attested");
-  }
   for (const Duration end = world.now() + bound; !does_whole_cluster_vote(world);) {
     if (world.now() >= end)
       return world.checker().violation("progress: attested copies do not vote");
-    for (const Bytes& key : operators) attest_all_copies(world, key);
     world.run_for(kRevivalStep);
   }
   world.run_for(kRevivalStep);

@@ -9,7 +9,6 @@ namespace steward::sim {
 
 void restore_all_machines(World& world);             // Virtual time passes meanwhile.
 void ask_for_snapshot(World& world, Machine& host);  // The answer goes nowhere.
-void attest_all_copies(World& world, const Bytes& client);
 
 // Does all that to a healed cluster under load. It is a violation if a server leaves quarantine
 // before the last operator has attested, or if the cluster does not serve its clients afterwards.

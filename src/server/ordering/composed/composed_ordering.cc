@@ -60,7 +60,7 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
     : epoch_(epoch),
       state_(state),
       box_(box),
-      shared_(epoch, stored, options.restored, local_empty_batches(epoch.cluster), box),
+      shared_(epoch, stored, options.confirmation, local_empty_batches(epoch.cluster), box),
       machine_(epoch.cluster, epoch.domain, epoch.self.site, epoch.site_key(), state.application),
       queue_(make_event_queue(epoch)),
       agreement_(epoch, transit_, box),
@@ -519,14 +519,7 @@ std::optional<Sequence> ComposedOrdering::read_horizon() const {
 }
 
 Ordering::Memory ComposedOrdering::memory() const {
-  if (machine_.memory().learns()) return Memory::kSiteHasLostState;
-  return gate_.is_recovering() ? Memory::kServerHasLostState : Memory::kIntact;
-}
-
-bool ComposedOrdering::has_heard_from(ServerId other) const {
-  if (other.site == epoch_.self.site) return gate_.has_met(other.server);
-  const site::blink::Link& link = machine_.links().at(other.site);
-  return link.next_in() > 1 || link.last_ack_number() > 0;
+  return recovery_.is_contradicted() ? Memory::kSiteHasLostState : shared_.memory();
 }
 
 void ComposedOrdering::add_status(wire::StatusReply& reply) const {

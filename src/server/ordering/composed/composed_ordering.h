@@ -58,7 +58,6 @@ class ComposedOrdering final : public Ordering {
   std::optional<Sequence> read_horizon() const override;
   Sequence executed_batches() const override { return machine_.executed(); }
   Memory memory() const override;
-  bool has_heard_from(ServerId other) const override;
   Stable stable() const override { return {agreement_.progress().stable, machine_.wide().stable}; }
   std::optional<Sequence> oldest_needed_checkpoint() const override;
   std::optional<Sequence> oldest_needed_wide_checkpoint() const override;

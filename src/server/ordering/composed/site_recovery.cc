@@ -207,7 +207,7 @@ bool SiteRecovery::on_site_data(ServerId from, const wire::SiteData& data) {
 }
 
 bool SiteRecovery::is_silent(SiteId site) const {
-  return machine_.memory().asks() && machine_.memory().closed(site);
+  return machine_.memory().asks() && !machine_.memory().confirms(site);
 }
 
 StartWait::Here SiteRecovery::here() const { return {0, machine_.memory().starts()}; }

@@ -1,5 +1,5 @@
 // Lets the servers of a site notice that all of them have restarted, and then has the site ask the
-// others whether it has lost state (docs/protocols/state-loss.md#recovering-a-site).
+// others whether it has lost state (docs/protocols/state-loss.md#confirming-a-site).
 //
 // In the site restart handshake, a server is unsure until a start event with its own nonce has been
 // executed, or enough peers have assured it. The handshake goes on until it has also executed the
@@ -29,6 +29,9 @@ class SiteRecovery {
   // While it is, the site may order nothing but a start event.
   bool is_unsure() const { return !is_sure_ && is_in_handshake(); }
   bool may_read() const;
+  // Whether the site has lost its state. Before this run's start event, the log may still hold the
+  // recovery of such a site, which releases before 0.6 performed within the epoch.
+  bool is_contradicted() const { return is_handshake_complete_ && machine_.memory().learns(); }
   // Whether another site's answer waits to be ordered here. That site is then not silent.
   bool answer_waits() const;
   // Whether this server may vote to stop waiting for the silent sites.

@@ -66,6 +66,7 @@ void PeerRecords::put_on_record(ServerIndex from, const wire::Life& life, bool h
   const Reach reach = farthest(reach_in(known), reach_in(life));
   const bool born = bears(life, known);
   if (born) changes.reborn[from] = birth_of(from, life);
+  if (born) outdated_voters_.erase(from);
   if (same_run(known, life)) {
     if (known.count() >= life.count() && !born && !farther) return;
     known.set_count(std::max(known.count(), life.count()));
@@ -87,8 +88,8 @@ bool PeerRecords::on_vote(ServerIndex from, const wire::Life& life, bool has_los
   // A correct peer that votes has lost nothing or has recovered, so it names its true reach. A
   // faulty peer can misstate only its own reach.
   const auto record = peers_.find(from);
-  const bool tells = current && (life.sequence_reach() > 0 || !options_.by_reach) &&
-                     record != peers_.end() && same_run(record->second, life) &&
+  const bool tells = current && life.sequence_reach() > 0 && record != peers_.end() &&
+                     same_run(record->second, life) &&
                      reach_in(record->second).covers(kUnknownReach);
   if (tells) {
     set_reach(reach_in(life), record->second);
@@ -103,8 +104,11 @@ bool PeerRecords::note(ServerIndex from, const wire::Life& life, bool has_lost_s
   const wire::Life known = record == peers_.end() ? wire::Life() : record->second;
   const bool same = record != peers_.end() && same_run(known, life);
   if (!same && life.incarnation() <= known.incarnation()) return false;
+  if (!same && life.since() == known.since() && life.count() < known.count()) {
+    outdated_voters_.insert(from);
+  }
   // A new memory counts only once the peer names it in a Hello, which others can be shown.
-  if (options_.byzantine && life.since() > known.since()) return true;
+  if (byzantine_ && life.since() > known.since()) return true;
   if (same && !bears(life, known)) {
     if (life.count() > known.count()) {
       record->second.set_count(life.count());

@@ -18,14 +18,10 @@ class PeerRecords {
     bool durable = false;  // The changed records have to be on disk before anything is sent.
     Births reborn;         // the servers whose memory begins anew
   };
-  struct Options {
-    bool byzantine = false;
-    bool by_reach = false;  // peers say beforehand how far they will promise
-  };
 
-  PeerRecords(Options options, std::map<ServerIndex, wire::Life> lives,
+  PeerRecords(bool byzantine, std::map<ServerIndex, wire::Life> lives,
               std::map<ServerIndex, Bytes> said)
-      : options_(options), peers_(std::move(lives)), said_(std::move(said)) {}
+      : byzantine_(byzantine), peers_(std::move(lives)), said_(std::move(said)) {}
 
   // Empty if the peer has no record.
   wire::Life of(ServerIndex peer) const;
@@ -34,8 +30,9 @@ class PeerRecords {
   // When each memory began, unless that was at the peer's first start.
   Births births() const;
   // The signed messages in which the peers said so.
-  bool has_record_of(ServerIndex peer) const { return peers_.contains(peer); }
   const std::map<ServerIndex, Bytes>& said() const { return said_; }
+  // The peers that, in this run, have voted although they had forgotten votes on record here.
+  const std::set<ServerIndex>& outdated_voters() const { return outdated_voters_; }
 
   // Records a Hello that fits. If this server `has_lost_state`, now or earlier, then the reach of a
   // peer without a record is unknown.
@@ -54,10 +51,11 @@ class PeerRecords {
   void put_on_record(ServerIndex from, const wire::Life& life, bool has_lost_state,
                      Changes& changes);
 
-  const Options options_;
+  const bool byzantine_;
   std::map<ServerIndex, wire::Life> peers_;
   std::map<ServerIndex, Bytes> said_;
   std::set<ServerIndex> dirty_;
+  std::set<ServerIndex> outdated_voters_;
 };
 
 }  // namespace steward::ordering

@@ -29,14 +29,6 @@ void begin_line(std::uint64_t nonce, wire::OwnLife& own) {
   own.set_settled(false);
 }
 
-// So many others that one of them would know if this server had forgotten anything.
-// Of a new server all that have answered it have its life on record, and as many have to answer
-// again.
-std::uint32_t knowers(const Quorums& quorums, const wire::OwnLife& own) {
-  if (own.fresh()) return Quorums{quorums.peers, quorums.faults, true}.quorum() - 1;
-  return quorums.knowers();
-}
-
 // So many tell of a run that this server has forgotten. Once it is recognised that one matters only
 // if it was heard to vote: before that, those that recognised it would have had it on record.
 std::size_t knowing_better(const std::map<ServerIndex, wire::Life>& refused,
@@ -63,19 +55,16 @@ const char* to_string(Readmission::State state) {
 
 Readmission::Readmission(const Options& options, Stored stored)
     : options_(options),
-      peers_({options.quorums.byzantine, options.by_reach}, std::move(stored.peers),
-             std::move(stored.said)) {
-  own_.set_fresh(stored.blank);
+      peers_(options.quorums.byzantine, std::move(stored.peers), std::move(stored.said)) {
   if (stored.own) own_ = std::move(*stored.own);
   wire::Life& life = *own_.mutable_life();
   if (own_.settled() || life.line() == 0) begin_line(options_.nonce, own_);
   life.set_incarnation(life.incarnation() + 1);
   life.set_nonce(options_.nonce);
   asked_since_ = life.since();
-  if (own_.amnesiac()) state_ = State::kLearning;
-  if (options_.quorums.peers > 1) return;
-  state_ = State::kVoting;  // nobody could tell it
-  own_.set_fresh(false);
+  // A declared copy may be from an earlier recovery, whose bounds are too low.
+  if (own_.amnesiac() && !must_recover()) state_ = State::kLearning;
+  if (options_.quorums.peers == 1) state_ = State::kVoting;  // nobody could tell it
 }
 
 std::map<ServerIndex, agreement::Birth> Readmission::births() const {
@@ -95,10 +84,8 @@ void Readmission::start(Actions& actions) {
 
 void Readmission::on_timer(Actions& actions) {
   if (state_ == State::kAsking) waited_ += kAskAgain;
-  admit_if_recognised(actions);
   const std::size_t before = actions.sends.size();
   heeded_.clear();
-  forgetful_.clear();  // one that is back among the others is none of the `faults` any more
   ask_all(actions);
   const bool waits = !voting() || !granted(asked());
   if (actions.sends.size() > before) actions.timer = waits ? kAskAgain : kTellAgain;
@@ -121,7 +108,9 @@ void Readmission::tell_bounds(Sequence awaited, Actions& actions) const {
 
 bool Readmission::answered(ServerIndex peer) const {
   if (state_ == State::kLearning) return answers_.contains(peer);
-  const std::set<ServerIndex>& enough = voting() ? confirmed_ : knowing_;
+  if (must_recover()) return voters_.contains(peer);
+  const std::set<ServerIndex>& enough =
+      voting() ? confirmed_ : (is_tired_of_waiting() ? voters_ : admitted_);
   return enough.contains(peer) && (!options_.by_reach || granters_.contains(peer));
 }
 
@@ -151,22 +140,26 @@ void Readmission::on_answer(ServerIndex from, const wire::HelloAnswer& answer,
   if (answer.nonce() != own_.life().nonce()) return;  // to an earlier run
   // Who does not vote may have forgotten: what it says of itself replaces nothing on record.
   if (answer.votes()) heard(from, answer.own(), actions);
+  if (must_recover()) return prepare_recovery(from, answer, actions);
   if (answer.refused()) return on_refusal(from, answer, standing, actions);
   if (state_ == State::kLearning) return learn_from(from, answer, standing, actions);
   confirmed_.insert(from);
-  const Reach known = reach_in(answer.known());
-  if (answer.learns()) {
-    forgetful_.insert(from);
-  } else if (!known.covers(kUnknownReach)) {
-    knowing_.insert(from);
-  }
-  if (known.covers(asked())) granters_.insert(from);
+  if (!answer.learns()) admitted_.insert(from);
+  voters_.erase(from);
+  if (answer.votes()) voters_.insert(from);
+  if (reach_in(answer.known()).covers(asked())) granters_.insert(from);
   if (granters_.size() + 1 >= options_.quorums.quorum()) granted_ = asked();
-  if (knowing_.size() >= knowers(options_.quorums, own_) && !own_.settled()) {
+  if (admitted_.size() >= options_.quorums.knowers() && !own_.settled()) {
     own_.set_settled(true);
     actions.durable = true;
   }
   admit_if_recognised(actions);
+  // A peer that refuses does not count, or Byzantine ones could make an intact server recover.
+  if (state_ == State::kAsking && is_tired_of_waiting() &&
+      voters_.size() >= options_.quorums.quorum()) {
+    probe<"server recovers because it lacks a confirmation">();
+    lose_memory(actions);
+  }
 }
 
 void Readmission::learn_from(ServerIndex from, const wire::HelloAnswer& answer,
@@ -184,27 +177,30 @@ void Readmission::learn_from(ServerIndex from, const wire::HelloAnswer& answer,
 
 // Would one of those that have answered know it if this server had forgotten anything?
 bool Readmission::recognised() const {
-  if (knowing_.size() >= knowers(options_.quorums, own_)) return true;
-  if (confirmed_.size() + 1 < options_.quorums.quorum()) return false;
-  // As many have forgotten as may at once, so this server has not.
-  if (forgetful_.size() >= std::max(options_.quorums.faults, 1U)) return true;
-  if (!insisted_on().empty()) return false;
-  // Whoever is silent may be gone for good. A new server has nothing but their word.
-  return !gone_.empty() || (!own_.fresh() && waited_ >= options_.patience);
+  if (admitted_.size() >= options_.quorums.knowers()) return true;
+  return admitted_.size() + 1 >= options_.quorums.quorum() && awaited_peers().empty();
 }
 
-std::vector<ServerIndex> Readmission::insisted_on() const {
-  std::vector<ServerIndex> silent;
-  if (state_ != State::kAsking || !(own_.fresh() || options_.insists)) return silent;
-  for (ServerIndex peer = 0; peer < options_.quorums.peers; ++peer) {
-    const bool is_settled = confirmed_.contains(peer) || gone_.contains(peer);
-    if (peer != options_.self && !is_settled) silent.push_back(peer);
+std::vector<ServerIndex> Readmission::awaited_peers() const {
+  const Quorums& quorums = options_.quorums;
+  std::vector<ServerIndex> awaited;
+  if (state_ != State::kAsking || options_.confirmation != Confirmation::kNeeded ||
+      quorums.knowers() < quorums.quorum()) {
+    return awaited;
   }
-  return silent;
+  for (ServerIndex peer = 0; peer < quorums.peers; ++peer) {
+    const bool is_settled = admitted_.contains(peer) || gone_.contains(peer);
+    if (peer != options_.self && !is_settled) awaited.push_back(peer);
+  }
+  return awaited;
+}
+
+bool Readmission::is_outvoted() const {
+  return peers_.outdated_voters().size() + options_.quorums.quorum() > options_.quorums.peers;
 }
 
 void Readmission::declare_gone(ServerIndex peer, Actions& actions) {
-  if (!std::ranges::binary_search(insisted_on(), peer)) return;
+  if (!std::ranges::binary_search(awaited_peers(), peer)) return;
   gone_.insert(peer);
   admit_if_recognised(actions);
 }
@@ -212,8 +208,6 @@ void Readmission::declare_gone(ServerIndex peer, Actions& actions) {
 void Readmission::admit_if_recognised(Actions& actions) {
   if (state_ != State::kAsking || !recognised()) return;
   state_ = State::kVoting;
-  if (own_.fresh()) actions.durable = true;
-  own_.set_fresh(false);
   actions.admitted = true;
 }
 
@@ -225,7 +219,10 @@ void Readmission::on_refusal(ServerIndex from, const wire::HelloAnswer& answer,
   // It was asked under an earlier number of this run, and that came late.
   if (answer.known().nonce() == own_.life().nonce()) return;
   refused_[from] = answer.known();
-  if (knowing_better(refused_, own_) >= options_.quorums.one_correct()) return lose_memory(actions);
+  if (knowing_better(refused_, own_) >= options_.quorums.one_correct()) {
+    probe<"server notices that it has lost state">();
+    return lose_memory(actions);
+  }
   // One alone knows of a later life, or lies: it costs a number, once each time that we ask.
   if (heeded_.contains(from)) return;
   if (outgrow(known, standing, actions) || exceed(known, actions)) heeded_.insert(from);
@@ -250,7 +247,7 @@ bool Readmission::outgrow(std::uint64_t known, const Standing& standing, Actions
   wire::Life& life = *own_.mutable_life();
   // Not before this run is known to be of no old copy: that one has to lose its bounds, too.
   const bool unbounded = state_ == State::kLearning && !own_.bounded();
-  if (!unbounded && !voting() && answers_.size() < options_.quorums.witnesses()) return false;
+  if (!unbounded && !voting() && answers_.size() < options_.quorums.quorum()) return false;
   if (life.since() == 0 || known < life.since() || known >= kHighest) return false;
   life.set_incarnation(std::max(known, life.incarnation()) + 1);
   life.set_since(life.incarnation());
@@ -285,7 +282,7 @@ void Readmission::on_hello(ServerIndex from, const verify::Introduced& in, const
   answer.set_view(options_.quorums.byzantine ? standing.installed : standing.view);
   answer.set_stable(standing.stable);
   answer.set_votes(voting());
-  answer.set_learns(state_ == State::kLearning);
+  answer.set_learns(state_ == State::kLearning || must_recover());
   actions.sends.emplace_back(from, std::move(out));
   // One that forgot may have forgotten us.
   if (!refused && hello.recovering() && state_ != State::kLearning) ask(from, actions);
@@ -298,8 +295,15 @@ bool Readmission::heard(ServerIndex from, const wire::Life& life, Actions& actio
 
 // --- having forgotten
 
+// A quorum includes a correct peer with a record of the last incarnation that has voted.
+void Readmission::prepare_recovery(ServerIndex from, const wire::HelloAnswer& answer,
+                                   Actions& actions) {
+  if (answer.refused()) refused_[from] = answer.known();
+  if (answer.votes()) voters_.insert(from);
+  if (voters_.size() >= options_.quorums.quorum()) lose_memory(actions);
+}
+
 void Readmission::lose_memory(Actions& actions) {
-  probe<"server notices that it has lost state">();
   std::uint64_t highest = own_.life().incarnation();
   std::vector<std::uint64_t> words;
   for (const auto& [peer, life] : refused_) {
@@ -309,7 +313,7 @@ void Readmission::lose_memory(Actions& actions) {
   // Of so many one is by a correct peer: the lowest of the highest such is true, however high.
   const std::size_t enough = options_.quorums.one_correct();
   std::sort(words.begin(), words.end(), std::greater<>());
-  highest = std::max(highest, words.at(enough - 1));
+  if (words.size() >= enough) highest = std::max(highest, words[enough - 1]);
   state_ = State::kLearning;
   wire::Life& life = *own_.mutable_life();
   life.set_incarnation(highest + 1);
@@ -323,12 +327,11 @@ void Readmission::lose_memory(Actions& actions) {
   granters_.clear();
   granted_ = {};
   asked_since_ = life.since();
-  own_.set_fresh(false);
   own_.set_amnesiac(true);
   own_.set_bounded(false);
   confirmed_.clear();
-  knowing_.clear();
-  forgetful_.clear();
+  admitted_.clear();
+  voters_.clear();
   refused_.clear();
   answers_.clear();
   actions.durable = true;
@@ -348,7 +351,7 @@ void Readmission::set_bounds(const Standing& standing, Actions& actions) {
     view = std::max(view, answer.view);
     stable = std::max(stable, answer.stable);
   }
-  if (complete < options_.quorums.witnesses()) return;
+  if (complete < options_.quorums.quorum()) return;
   own_.set_bounded(true);
   own_.mutable_life()->set_view_bound(view);
   own_.set_stable_bound(stable + kIntervals * options_.checkpoint_interval);
@@ -361,11 +364,11 @@ void Readmission::set_bounds(const Standing& standing, Actions& actions) {
 std::optional<Sequence> Readmission::awaited() const {
   if (state_ != State::kLearning) return std::nullopt;
   if (!options_.by_reach) return own_.bounded() ? std::optional(own_.stable_bound()) : std::nullopt;
-  if (answers_.size() < options_.quorums.witnesses()) return std::nullopt;
+  if (answers_.size() < options_.quorums.quorum()) return std::nullopt;
   std::vector<Sequence> told;
   for (const auto& [peer, answer] : answers_) told.push_back(answer.stable);
   std::sort(told.begin(), told.end());
-  return told[options_.quorums.witnesses() - 1];
+  return told[options_.quorums.quorum() - 1];
 }
 
 bool Readmission::stands_beyond(const Standing& standing, Actions& actions) {
@@ -374,10 +377,10 @@ bool Readmission::stands_beyond(const Standing& standing, Actions& actions) {
     const auto complete = std::count_if(answers_.begin(), answers_.end(), [&](const auto& entry) {
       return now.covers({entry.second.view, entry.second.stable});
     });
-    return static_cast<std::uint32_t>(complete) >= options_.quorums.witnesses();
+    return static_cast<std::uint32_t>(complete) >= options_.quorums.quorum();
   }
   if (!own_.bounded()) set_bounds(standing, actions);
-  return own_.bounded() && answers_.size() >= options_.quorums.witnesses() && !standing.changing &&
+  return own_.bounded() && answers_.size() >= options_.quorums.quorum() && !standing.changing &&
          standing.stable >= own_.stable_bound() && standing.installed >= own_.life().view_bound();
 }
 

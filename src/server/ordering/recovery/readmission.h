@@ -8,25 +8,26 @@
 // is durable here before the server says anything, and durable at a quorum (itself included) before
 // its first vote. With each vote travel life and count, and whoever hears them keeps the highest.
 //
-// Lines. Runs up to one that enough others have on record (`Quorums::knowers`, or for a new server
-// the rest of a Byzantine quorum) are of one *line*. A server says which run came before its line,
-// and how far the count was then. So it can be told whether its disk remembers the run that is on
-// record, and all that was heard of it, however often that disk was started meanwhile.
+// Lines. Runs up to one that `Quorums::knowers` others have on record are of one *line*. A server
+// says which run came before its line, and how far the count was then. So it can be told whether
+// its disk remembers the run that is on record, and all that was heard of it, however often that
+// disk was started meanwhile.
 //
 // Asking. A server that starts asks all others. Each has the asker's life put on record, durably,
-// and says so, or refuses it, since what stands on record was forgotten. It votes once so many know
-// nothing against it that one of them would; where some are silent, once a quorum has it on record,
-// after a while or after an operator's statement. After as many refusals that one is by a correct
-// peer it is *amnesiac*.
+// and says so, or refuses it, since what stands on record was forgotten. It votes once so many
+// admitted peers know nothing against it that one of them would. A quorum is enough if the run is
+// confirmed already, or if an operator has declared the others gone, but never because time has
+// passed. After as many refusals that one is by a correct peer it is *amnesiac*, as it is when its
+// store has left quarantine, or when a quorum votes without confirming it.
 //
 // Learning. An amnesiac server takes a new life whose memory begins now (`since`). Every peer that
 // answers it has this on record durably, counts no older view change of it any more, and says which
 // view it has installed and which checkpoint is stable there; the answers of those that vote count.
 // An answer is *complete* once the server itself has got that far, so that liars cannot make it
-// wait. With `Quorums::witnesses` complete answers the bounds are: views from the highest,
-// sequences above the highest checkpoint + 4 intervals. It votes when its own stable checkpoint and
-// installed view have reached them; until then it tells the others what it waits for, and they
-// bring the site there (awaited.h).
+// wait. With a quorum of complete answers the bounds are: views from the highest, sequences above
+// the highest checkpoint + 4 intervals. It votes when its own stable checkpoint and installed view
+// have reached them; until then it tells the others what it waits for, and they bring the site
+// there (awaited.h).
 //
 // Reach. How far a server may have voted follows there from what its site certifies. In the
 // integrated protocol it does not, so a server says beforehand how far it is going to, and promises
@@ -48,6 +49,7 @@
 #include "common/quorum.h"
 #include "common/time.h"
 #include "protocol/agreement/core.h"
+#include "server/ordering/recovery/confirmation.h"
 #include "server/ordering/recovery/peer_records.h"
 #include "server/verify/inbound.h"
 #include "wire/envelope.pb.h"
@@ -68,19 +70,16 @@ class Readmission {
     std::uint64_t nonce = 0;  // drawn for this run
     Sequence checkpoint_interval = 1;
     bool by_reach = false;
-    Duration patience{
-        0};  // with silent peers, before fewer are enough for a server that is not new
-    bool insists = false;  // silent peers have to be declared gone as well
+    Duration patience{0};  // with silent peers, before the server recovers if a quorum votes
+    Confirmation confirmation = Confirmation::kNeeded;
   };
 
   using Reach = ordering::Reach;
 
-  // From the store. `blank`: it holds nothing at all, as that of a new server.
   struct Stored {
     std::optional<wire::OwnLife> own;
     std::map<ServerIndex, wire::Life> peers;
     std::map<ServerIndex, Bytes> said;
-    bool blank = true;
   };
 
   // Where this server's local protocol stands.
@@ -109,10 +108,12 @@ class Readmission {
 
   void start(Actions& actions);
   void on_timer(Actions& actions);
-  // An operator states that this peer will never answer.
+  // An operator states that this peer knows of no vote that this server has forgotten.
   void declare_gone(ServerIndex peer, Actions& actions);
-  // The peers for which this server waits without a timeout.
-  std::vector<ServerIndex> insisted_on() const;
+  // The peers for which this server waits even if the others are a quorum.
+  std::vector<ServerIndex> awaited_peers() const;
+  // Whether the site has no quorum without peers that vote on old copies.
+  bool is_outvoted() const;
   void receive(ServerIndex from, const verify::Introduced& in, const Standing& standing,
                Actions& actions);
   // The life with which a vote came. False: of an earlier one, or of a copy.
@@ -150,6 +151,11 @@ class Readmission {
                   Actions& actions);
   bool recognised() const;
   void admit_if_recognised(Actions& actions);
+  bool must_recover() const {
+    return state_ == State::kAsking && options_.confirmation == Confirmation::kByRecovery;
+  }
+  void prepare_recovery(ServerIndex from, const wire::HelloAnswer& answer, Actions& actions);
+  bool is_tired_of_waiting() const { return waited_ >= options_.patience; }
   void on_refusal(ServerIndex from, const wire::HelloAnswer& answer, const Standing& standing,
                   Actions& actions);
   bool outgrow(std::uint64_t known, const Standing& standing, Actions& actions);
@@ -168,11 +174,11 @@ class Readmission {
   wire::OwnLife own_;
   std::uint64_t asked_since_ = 0;  // answers about an earlier memory do not count
   PeerRecords peers_;
-  std::set<ServerIndex> confirmed_;  // have this life on record
-  std::set<ServerIndex> knowing_;    // of these, who would know if it had forgotten anything
-  std::set<ServerIndex> forgetful_;  // who have forgotten themselves, and learn
-  std::set<ServerIndex> gone_;       // by an operator's statement
-  Duration waited_{0};               // for them
+  std::set<ServerIndex> confirmed_;            // have this life on record
+  std::set<ServerIndex> admitted_;             // of these, who have not lost their own state
+  std::set<ServerIndex> voters_;               // of these, who voted at their last answer
+  std::set<ServerIndex> gone_;                 // by an operator's statement
+  Duration waited_{0};                         // for them
   std::map<ServerIndex, wire::Life> refused_;  // the life that they hold against us
   std::set<ServerIndex> heeded_;               // whose refusal cost a number since we asked
   std::map<ServerIndex, Answer> answers_;      // while it learns

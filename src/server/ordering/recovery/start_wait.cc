@@ -1,12 +1,10 @@
 #include "server/ordering/recovery/start_wait.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
-#include "common/probe.h"
-#include "protocol/steward/context.h"
 #include "server/step/store_layout.h"
-#include "wire/limits.h"
 
 namespace steward::ordering {
 namespace {
@@ -19,50 +17,29 @@ constexpr std::uint32_t kRoundsToSilence = 8;
 
 }  // namespace
 
-StartWait::StartWait(const ClusterConfig& config, std::uint64_t nonce, step::Outbox& box)
+StartWait::StartWait(const ClusterConfig& config, std::uint64_t nonce, Confirmation confirmation,
+                     const std::optional<wire::StartRecord>& stored, step::Outbox& box)
     : config_(config),
       nonce_(nonce),
       integrated_(config.wide == WideProtocol::kSteward),
-      box_(box) {}
-
-void StartWait::open(const std::optional<wire::StartRecord>& stored, bool blank, bool restored) {
-  is_stored_ = stored.has_value();
-  if (stored) record_ = *stored;
-  if (record_.reason() == wire::START_STRICT) record_.clear_reason();  // the file may have changed
-  if (record_.reason() == wire::START_PLAIN && blank) record_.set_reason(wire::START_EMPTY);
-  if (record_.reason() == wire::START_PLAIN && config_.strict_recovery) {
-    record_.set_reason(wire::START_STRICT);
-  }
-  if (restored) record_.set_reason(wire::START_RESTORED);
-  // The start that the record names may be one that the site has since forgotten.
-  if (!integrated_ && (restored || config_.strict_recovery)) record_.clear_sequence();
-  waits_ = record_.reason() != wire::START_PLAIN && config_.sites.size() > 1;
-}
+      box_(box),
+      record_(stored.value_or(wire::StartRecord())),
+      is_stored_(stored.has_value()),
+      waits_(confirmation != Confirmation::kGiven && config.sites.size() > 1) {}
 
 void StartWait::start(Position remembered) {
-  if (record_.reason() == wire::START_PLAIN) return;
-  if (!std::exchange(is_stored_, true)) {
-    record_.set_view(remembered.view);
-    record_.set_sequence(remembered.sequence);
-  }
-  store();
-  if (waits_) box_.set_timer(step::timer_id(step::TimerClass::kStartWait), Duration(0));
-}
-
-void StartWait::store() {
+  if (!waits_) return;
+  box_.set_timer(step::timer_id(step::TimerClass::kStartWait), Duration(0));
+  if (!integrated_ || std::exchange(is_stored_, true)) return;
+  record_.set_view(remembered.view);
+  record_.set_sequence(remembered.sequence);
   step::layout::put_start(record_, box_.output().write);
   box_.output().sync = true;
 }
 
-void StartWait::note_own_start(std::uint64_t start) {
-  if (!waits_) return;
-  record_.set_sequence(start);
-  store();
-}
-
 // A start event names only f+1 runs, and none that began after it. The others learn it from them.
 void StartWait::adopt_start() {
-  if (integrated_ || record_.sequence() > 0 || here_.executed == 0) return;
+  if (integrated_ || own_start_ > 0 || here_.executed == 0) return;
   const SiteId own = box_.self().site;
   const auto reached = count(own, [this](const auto& one) { return is_reached(one); });
   if (reached >= config_.sites[own].quorums().one_correct()) note_own_start(here_.executed);
@@ -70,16 +47,12 @@ void StartWait::adopt_start() {
 
 void StartWait::on_site_sure() {
   // A server that lags passes through the ends of earlier rounds of asking, which mean nothing now.
-  if (record_.sequence() > 0 && here_.executed >= record_.sequence()) waits_ = false;
+  if (own_start_ > 0 && here_.executed >= own_start_) waits_ = false;
 }
 
 void StartWait::erase_record_if_ended() {
   if (waits_ || !std::exchange(is_stored_, false)) return;
   step::layout::erase_start(box_.output().write);
-}
-
-bool StartWait::is_declared() const {
-  return record_.reason() == wire::START_RESTORED || config_.strict_recovery;
 }
 
 // --- questions and answers
@@ -93,11 +66,9 @@ void StartWait::on_timer() {
 
 void StartWait::ask() {
   const ServerId self = box_.self();
-  const bool recovering =
-      here_.leads && !has_voting_site() && awaited().value_or(0) > here_.executed;
   std::vector<ServerId> to;
   for (SiteId site = 0; site < config_.sites.size(); ++site) {
-    const bool is_needed = integrated_ && (recovering || !has_cleared(site));
+    const bool is_needed = integrated_ && !has_cleared(site);
     if (site != self.site && !is_needed) continue;
     for (ServerIndex server = 0; server < config_.sites[site].servers.size(); ++server) {
       if (ServerId{site, server} != self) to.push_back({site, server});
@@ -105,20 +76,18 @@ void StartWait::ask() {
   }
   wire::Introduction out;
   out.mutable_start_question()->set_nonce(nonce_);
-  out.mutable_start_question()->set_recovering(recovering);
   box_.send(std::move(to), wire::KIND_INTRODUCTION, out);
 }
 
 void StartWait::on_question(ServerId from, const wire::StartQuestion& question, const Here& here,
                             Position last_vote) {
   const bool is_near = from.site == box_.self().site;
-  if (question.recovering()) recovering_.insert(from);
   wire::Introduction out;
   wire::StartAnswer& answer = *out.mutable_start_answer();
   answer.set_nonce(question.nonce());
   answer.set_waits(waits_);
   answer.set_view(here.view);
-  answer.set_executed(!integrated_ && is_near && waits_ ? record_.sequence() : here.executed);
+  answer.set_executed(!integrated_ && is_near && waits_ ? own_start_ : here.executed);
   answer.set_vote_view(last_vote.view);
   answer.set_vote_sequence(last_vote.sequence);
   box_.send({from}, wire::KIND_INTRODUCTION, out);
@@ -165,17 +134,22 @@ bool StartWait::contradicts(const wire::StartAnswer& answer) const {
   return Position{answer.vote_view(), answer.vote_sequence()} > remembered();
 }
 
-// A forgotten vote is at most one window above what this site had ordered, and that is at most one
-// window above what the servers of some other site have ordered.
-Sequence StartWait::needed_for(const wire::StartAnswer& answer) const {
-  const Sequence window = config_.ordering.wide_window + hierarchy::kWindowSlack;
-  const Sequence executed = std::min<Sequence>(answer.executed(), limits::kMaxClaimedNumber);
-  return executed + (contradicts(answer) ? 2 * window : 0);
+bool StartWait::is_contradicted_by(SiteId site) const {
+  const std::uint32_t quorum = config_.sites[site].quorums().quorum();
+  return count(site, [](const auto& /*one*/) { return true; }) >= quorum &&
+         count(site, [this](const auto& one) { return !contradicts(one); }) < quorum;
+}
+
+bool StartWait::is_contradicted() const {
+  for (SiteId site = 0; waits_ && site < config_.sites.size(); ++site) {
+    if (is_contradicted_by(site)) return true;
+  }
+  return false;
 }
 
 // An answer counts once this server has reached it, so that a liar cannot hold the others up.
 bool StartWait::is_reached(const wire::StartAnswer& answer) const {
-  return answer.view() <= here_.view && needed_for(answer) <= here_.executed;
+  return !contradicts(answer) && answer.view() <= here_.view && answer.executed() <= here_.executed;
 }
 
 bool StartWait::has_cleared(SiteId site) const {
@@ -187,7 +161,6 @@ bool StartWait::follow(const Here& here) {
   here_ = here;
   if (!waits_) return false;
   const bool is_cleared = integrated_ && is_cleared_by_other_sites();
-  if (is_cleared && awaited()) probe<"site of Steward recovers from the loss of its state">();
   waits_ = !is_cleared && !is_cleared_by_own_site();
   adopt_start();
   return !waits_;
@@ -209,42 +182,13 @@ bool StartWait::is_cleared_by_other_sites() const {
   return sites >= config_.quorums().quorum();
 }
 
-std::optional<Sequence> StartWait::awaited() const {
-  std::optional<Sequence> highest;
-  for (SiteId site = 0; site < config_.sites.size(); ++site) {
-    std::vector<std::pair<Sequence, bool>> needs;
-    for (const auto& [id, answer] : answers_) {
-      if (id.site == site) needs.emplace_back(needed_for(answer), contradicts(answer));
-    }
-    const std::uint32_t quorum = config_.sites[site].quorums().quorum();
-    if (needs.size() < quorum) continue;
-    std::ranges::sort(needs);
-    needs.resize(quorum);
-    for (const auto& [sequence, is_contradiction] : needs) {
-      if (is_contradiction) highest = std::max(sequence, highest.value_or(0));
-    }
-  }
-  return highest;
-}
-
 bool StartWait::is_outdated(Sequence executed) const {
-  if (!waits_ || record_.reason() == wire::START_STRICT) return false;
   const auto is_executed = [executed](const auto& one) { return one.executed() <= executed; };
-  for (SiteId site = 0; site < config_.sites.size(); ++site) {
-    if (site == box_.self().site || gone_.contains(site)) continue;
-    if (count(site, is_executed) < config_.sites[site].quorums().quorum()) return true;
+  for (SiteId site = 0; waits_ && site < config_.sites.size(); ++site) {
+    const std::uint32_t quorum = config_.sites[site].quorums().quorum();
+    if (is_contradicted_by(site) && count(site, is_executed) < quorum) return true;
   }
   return false;
-}
-
-void StartWait::forget_recovering_but(SiteId site) {
-  std::erase_if(recovering_, [site](ServerId id) { return id.site != site; });
-}
-
-bool StartWait::is_recovering(SiteId site) const {
-  const auto servers =
-      std::distance(recovering_.lower_bound({site, 0}), recovering_.lower_bound({site + 1, 0}));
-  return servers >= config_.sites[site].quorums().one_correct();
 }
 
 }  // namespace steward::ordering

@@ -1,7 +1,7 @@
-// A server whose disk is empty or restored cannot know what its site has promised. It waits until
-// the other sites have answered, or an operator has stated that the silent ones are gone. No
-// timeout ends that wait. docs/protocols/state-loss.md#waiting-after-a-start has the protocol and
-// its argument.
+// A server that starts cannot know whether its whole site runs on old copies. It waits until its
+// site is known to have kept running, the other sites have answered, or an operator has stated that
+// the silent ones are gone. No timeout ends that wait.
+// docs/protocols/state-loss.md#confirming-a-site has the protocol and its argument.
 //
 // Under the Steward protocol the answers decide here. In the composable architecture the logical
 // machine compares (protocol/site/site_memory.h), and this class only says whether it may give up
@@ -15,6 +15,7 @@
 #include <set>
 
 #include "protocol/steward/last_votes.h"
+#include "server/ordering/recovery/confirmation.h"
 #include "server/step/outbox.h"
 #include "steward/cluster_config.h"
 
@@ -24,18 +25,18 @@ class StartWait {
  public:
   using Position = hierarchy::Position;
 
-  // Where this server stands now. The composable architecture leaves `view` and `leads` empty.
+  // Where this server stands now. The composable architecture leaves `view` empty.
   struct Here {
     View view = 0;
     Sequence executed = 0;  // in the composable architecture, the number of start events
-    bool leads = false;     // its site does
   };
 
   // Both outlive it. `nonce` is drawn for this run.
-  StartWait(const ClusterConfig& config, std::uint64_t nonce, step::Outbox& box);
+  StartWait(const ClusterConfig& config, std::uint64_t nonce, Confirmation confirmation,
+            const std::optional<wire::StartRecord>& stored, step::Outbox& box);
 
-  void open(const std::optional<wire::StartRecord>& stored, bool blank, bool restored);
-  // `remembered` is what the disk holds. It is stored, because the server learns while it waits.
+  // Under the Steward protocol, `remembered` is what the disk holds. It is stored, because the
+  // server learns while it waits.
   void start(Position remembered);
   void on_timer();
   void on_question(ServerId from, const wire::StartQuestion& question, const Here& here,
@@ -47,33 +48,26 @@ class StartWait {
   bool follow(const Here& here);
   // The logical machine has executed its `start`-th start event, and that came after this wait
   // began.
-  void note_own_start(std::uint64_t start);
+  void note_own_start(std::uint64_t start) { own_start_ = start; }
   // After `follow`, if the logical machine does not ask and no start event is due.
   void on_site_sure();
-  // The record stays until the server's own site has recognised it or found that it has lost state.
   void erase_record_if_ended();
 
   bool waits() const { return waits_; }
-  // Whether this start has to wait for the silent servers of its own site, too.
-  bool is_declared() const;
-  // Whether the wait for this site, should it be silent, has no timeout.
+  // Whether the server still needs the confirmation of this site.
   bool insists_on(SiteId site) const { return waits_ && !gone_.contains(site); }
   bool is_silent(SiteId site) const;
   // Whether a correct server of its own site does not wait.
   bool has_voting_site() const;
-  std::uint32_t rounds() const { return rounds_; }  // of asking
   Position remembered() const { return {record_.view(), record_.sequence()}; }
   // Whether reads may miss writes that this site has acknowledged.
   bool is_outdated(Sequence executed) const;
-  // The sequence number that the other sites have to reach before this server votes.
-  std::optional<Sequence> awaited() const;
-  // Whether this site has lost its state while it leads, by the word of a correct server of it.
-  bool is_recovering(SiteId site) const;
-  void forget_recovering_but(SiteId site);
+  // Whether a quorum of another site has answered, and has seen a vote that this disk lacks.
+  bool is_contradicted() const;
 
  private:
   bool contradicts(const wire::StartAnswer& answer) const;
-  Sequence needed_for(const wire::StartAnswer& answer) const;
+  bool is_contradicted_by(SiteId site) const;
   template <class Predicate>
   std::uint32_t count(SiteId site, const Predicate& predicate) const;
   bool is_reached(const wire::StartAnswer& answer) const;
@@ -82,7 +76,6 @@ class StartWait {
   bool is_cleared_by_other_sites() const;
   void adopt_start();
   void ask();
-  void store();
 
   const ClusterConfig& config_;
   const std::uint64_t nonce_;
@@ -92,11 +85,11 @@ class StartWait {
   bool is_stored_ = false;
   bool waits_ = false;
   Here here_;
+  std::uint64_t own_start_ = 0;
   std::uint32_t rounds_ = 0;
   std::map<ServerId, wire::StartAnswer> answers_;
   std::map<ServerId, std::uint32_t> heard_in_round_;
   std::set<SiteId> gone_;
-  std::set<ServerId> recovering_;
 };
 
 }  // namespace steward::ordering

@@ -29,25 +29,22 @@ bool carries_incarnation(const step::Outgoing& message) {
 }
 
 Readmission open_readmission(const EpochConfig& epoch, const step::layout::Stored& stored,
-                             bool restored, StartWait& start_wait) {
-  const bool blank = stored.is_blank();
-  start_wait.open(stored.start, blank, restored);
+                             Confirmation confirmation) {
   const ClusterConfig& cluster = epoch.cluster;
-  // After a plain restart, a peer that is silent for as long as a leader may be is taken for gone.
-  return {{epoch.self.server, epoch.site().quorums(), epoch.nonce,
-           cluster.ordering.checkpoint_interval, cluster.wide == WideProtocol::kSteward,
-           cluster.timeouts.view_change, start_wait.is_declared()},
-          {stored.own_life, stored.lives, stored.said, blank}};
+  return {
+      {epoch.self.server, epoch.site().quorums(), epoch.nonce, cluster.ordering.checkpoint_interval,
+       cluster.wide == WideProtocol::kSteward, cluster.timeouts.view_change, confirmation},
+      {stored.own_life, stored.lives, stored.said}};
 }
 
 }  // namespace
 
-VotingGate::VotingGate(const EpochConfig& epoch, const step::layout::Stored& stored, bool restored,
-                       StartWait& start_wait, step::Outbox& box)
+VotingGate::VotingGate(const EpochConfig& epoch, const step::layout::Stored& stored,
+                       Confirmation confirmation, StartWait& start_wait, step::Outbox& box)
     : epoch_(epoch),
       start_wait_(start_wait),
       box_(box),
-      readmission_(open_readmission(epoch, stored, restored, start_wait)) {}
+      readmission_(open_readmission(epoch, stored, confirmation)) {}
 
 VotingGate::Actions VotingGate::start() {
   Actions actions;
@@ -129,9 +126,7 @@ void VotingGate::release_withheld() {
   withheld_.clear();
 }
 
-void VotingGate::finish_step() {
-  if (readmission_.state() != Readmission::State::kAsking) start_wait_.erase_record_if_ended();
-}
+void VotingGate::finish_step() { start_wait_.erase_record_if_ended(); }
 
 void VotingGate::seal_output(bool may_promise) {
   if (!may_promise) withhold();
@@ -167,7 +162,8 @@ void VotingGate::withhold() {
 
 void VotingGate::add_status(wire::StatusReply& reply) const {
   reply.set_silent(to_string(readmission_.state()));
-  for (const ServerIndex peer : readmission_.insisted_on()) reply.mutable_wait()->add_servers(peer);
+  for (const ServerIndex peer : readmission_.awaited_peers())
+    reply.mutable_wait()->add_servers(peer);
 }
 
 void VotingGate::check_invariants() const {

@@ -24,13 +24,13 @@ class VotingGate {
   // A server asks its site for one round trip, unless too few peers answer.
   static constexpr std::size_t kMaxWithheld = 1024;
 
-  // Opens `start_wait` too. All references but `stored` outlive this object.
-  VotingGate(const EpochConfig& epoch, const step::layout::Stored& stored, bool restored,
-             StartWait& start_wait, step::Outbox& box);
+  // All references but `stored` outlive this object.
+  VotingGate(const EpochConfig& epoch, const step::layout::Stored& stored,
+             Confirmation confirmation, StartWait& start_wait, step::Outbox& box);
 
   bool voting() const { return readmission_.voting(); }
   bool is_recovering() const { return readmission_.state() == Readmission::State::kLearning; }
-  bool has_met(ServerIndex peer) const { return readmission_.peers().has_record_of(peer); }
+  bool is_outvoted() const { return readmission_.is_outvoted(); }
   std::uint64_t memory_since() const { return readmission_.life().since(); }
   std::map<ServerIndex, agreement::Birth> births() const { return readmission_.births(); }
   bool has_asked_for(const Readmission::Reach& reach) const {

@@ -9,7 +9,7 @@
 #include "protocol/steward/rounds.h"
 #include "server/ordering/core_effects.h"
 #include "server/ordering/promises.h"
-#include "server/ordering/recovery/epoch_recovery.h"
+#include "server/ordering/steward/opening_batch.h"
 #include "server/step/unusable_snapshot.h"
 
 namespace steward::ordering {
@@ -50,7 +50,7 @@ Status BatchExecutor::open(const std::vector<agreement::Record>& log) {
     return transit.is_on_its_way(batch, to);
   };
   options.aggregates = epoch_.cluster.ordering.optimised;
-  options.opens_with_empty_batch = has_epoch_recovery(epoch_);
+  options.opens_with_empty_batch = has_opening_batch(epoch_);
   auto core = hierarchy::open_core(options, log, state_.checkpoints.stored().sequence);
   if (!core) return core.error();
   core_ = std::move(*core);

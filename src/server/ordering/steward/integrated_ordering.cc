@@ -53,7 +53,7 @@ IntegratedOrdering::IntegratedOrdering(const EpochConfig& epoch, Options options
       renewals_(epoch, state.application, state.order, box),
       state_{state.application, renewals_, state.replies, state.checkpoints, state.transfers},
       box_(box),
-      shared_(epoch, stored, options.restored, global_empty_batches(epoch.cluster), box),
+      shared_(epoch, stored, options.confirmation, global_empty_batches(epoch.cluster), box),
       guard_(epoch, renewals_, gate_, start_wait_, box),
       messages_(epoch, signing_, signer_, box),
       pool_(epoch, renewals_, window_, transit_, box),
@@ -438,11 +438,9 @@ std::vector<wire::BatchPtr> IntegratedOrdering::take_round(std::size_t room) {
   return batches;
 }
 
-// A leader site that has lost its state cannot order the batches for which it waits.
 void IntegratedOrdering::expect_work() {
-  const bool is_leaderless = guard_.leader_site_recovers(progress().leader_site);
-  const bool expected = pool_.has_pending() || pool_.has_proposed() || empty_batches_.is_due() ||
-                        is_leaderless || skips_leaders();
+  const bool expected =
+      pool_.has_pending() || pool_.has_proposed() || empty_batches_.is_due() || skips_leaders();
   if (expected != std::exchange(work_expected_, expected)) {
     executor_.step(hierarchy::WorkExpected{expected});
   }
@@ -454,14 +452,6 @@ void IntegratedOrdering::seal_output() {
 }
 
 // --- questions
-
-// A server may have executed a batch for which another site has voted without seeing that vote.
-// The other site may also have executed a Proposal with its own Accept, which it has not sent yet.
-bool IntegratedOrdering::has_heard_from(ServerId other) const {
-  if (other.site == epoch_.self.site) return gate_.has_met(other.server);
-  return executor_.core().last_possible_vote() > hierarchy::Position{} ||
-         executor_.core().last_votes().of(other.site) > hierarchy::Position{};
-}
 
 void IntegratedOrdering::add_status(wire::StatusReply& reply) const {
   const hierarchy::Progress now = progress();
@@ -491,7 +481,6 @@ void IntegratedOrdering::add_core_counters(wire::StatusReply& reply) const {
 
 void IntegratedOrdering::check_invariants() const {
   shared_.check_invariants();
-  guard_.check_invariants();
   messages_.check_invariants();
   pool_.check_invariants();
   executor_.check_invariants();

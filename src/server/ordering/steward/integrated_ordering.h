@@ -50,10 +50,7 @@ class IntegratedOrdering final : public Ordering {
 
   bool voting() const override { return gate_.voting(); }
   bool may_read() const override { return guard_.may_read(); }
-  Memory memory() const override {
-    return gate_.is_recovering() ? Memory::kServerHasLostState : Memory::kIntact;
-  }
-  bool has_heard_from(ServerId other) const override;
+  Memory memory() const override { return shared_.memory(); }
   Stable stable() const override { return {progress().stable, 0}; }
   std::optional<Sequence> oldest_needed_checkpoint() const override { return progress().stable; }
   bool is_spare(const wire::AgreementMessage& /*vote*/) const override { return false; }

@@ -1,10 +1,8 @@
 #include "server/ordering/steward/promise_guard.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "common/check.h"
 #include "protocol/steward/context.h"
 
 namespace steward::ordering {
@@ -43,7 +41,7 @@ std::optional<Readmission::Reach> PromiseGuard::next_reach(const hierarchy::Prog
 }
 
 StartWait::Here PromiseGuard::here(const hierarchy::Progress& now) const {
-  return {reach(now).view >> 32, order_.executed(), now.leader_site == epoch_.self.site};
+  return {reach(now).view >> 32, order_.executed()};
 }
 
 bool PromiseGuard::on_message(ServerId from, const wire::Introduction& in,
@@ -60,16 +58,7 @@ bool PromiseGuard::on_message(ServerId from, const wire::Introduction& in,
 bool PromiseGuard::follow_start_wait(const hierarchy::Progress& now) {
   const StartWait::Here position = here(now);
   // What was decided in an earlier view may break a forgotten promise for a later one.
-  if (start_wait_.follow(position)) return position.view != start_wait_.remembered().view;
-  if (!start_wait_.waits()) return false;
-  if (std::exchange(told_in_round_, start_wait_.rounds()) == start_wait_.rounds()) return false;
-  const Sequence awaited = start_wait_.awaited().value_or(0);
-  if (awaited <= position.executed) return false;
-  const Sequence most = position.executed + kExtendWindows * epoch_.cluster.ordering.wide_window;
-  wire::Introduction request;
-  request.mutable_awaited()->set_sequence(std::min(awaited, most));
-  tell_leader_site(request, now.leader_site);
-  return false;
+  return start_wait_.follow(position) && position.view != start_wait_.remembered().view;
 }
 
 void PromiseGuard::tell_leader_site(const wire::Introduction& awaited, SiteId leader_site) {
@@ -82,25 +71,18 @@ void PromiseGuard::tell_leader_site(const wire::Introduction& awaited, SiteId le
   box_.send(std::move(all), wire::KIND_INTRODUCTION, awaited);
 }
 
-bool PromiseGuard::leader_site_recovers(SiteId leader_site) {
-  start_wait_.forget_recovering_but(leader_site);
-  return leader_site != epoch_.self.site && start_wait_.is_recovering(leader_site);
-}
-
 void PromiseGuard::add_status(wire::StatusReply& reply) const {
   reply.set_site_silence(wire::SITE_VOTES);
   if (start_wait_.waits() && !start_wait_.has_voting_site()) {
-    reply.set_site_silence(start_wait_.awaited() ? wire::SITE_LEARNS : wire::SITE_ASKS);
+    // A server that has lost its own disk is contradicted even in an intact site.
+    const bool is_contradicted = gate_.voting() && start_wait_.is_contradicted();
+    reply.set_site_silence(is_contradicted ? wire::SITE_LEARNS : wire::SITE_ASKS);
   }
   for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
     if (site != epoch_.self.site && start_wait_.insists_on(site) && start_wait_.is_silent(site)) {
       reply.mutable_wait()->add_sites(site);
     }
   }
-}
-
-void PromiseGuard::check_invariants() const {
-  STEWARD_CHECK(told_in_round_ <= start_wait_.rounds());
 }
 
 }  // namespace steward::ordering

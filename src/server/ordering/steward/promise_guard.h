@@ -1,5 +1,5 @@
 // Decides whether a server of the Steward protocol may promise anything. It may not while it or its
-// site may have lost state (docs/protocols/state-loss.md#waiting-after-a-start), nor beyond the
+// site may have lost state (docs/protocols/state-loss.md#confirming-a-site), nor beyond the
 // reach that its peers have on record (docs/protocols/state-loss.md#recovering-a-server). Not
 // thread-safe.
 #pragma once
@@ -32,12 +32,9 @@ class PromiseGuard {
   [[nodiscard]] bool follow_start_wait(const hierarchy::Progress& now);
   // Passes on the sequence number that this server waits for, which only the leader site can reach.
   void tell_leader_site(const wire::Introduction& awaited, SiteId leader_site);
-  // Whether another site leads and has lost its state, so that it has to be replaced.
-  bool leader_site_recovers(SiteId leader_site);
 
   bool may_read() const { return !start_wait_.is_outdated(order_.executed()); }
   void add_status(wire::StatusReply& reply) const;
-  void check_invariants() const;
 
  private:
   Readmission::Reach reach(const hierarchy::Progress& now) const;
@@ -48,7 +45,6 @@ class PromiseGuard {
   const VotingGate& gate_;
   StartWait& start_wait_;
   step::Outbox& box_;
-  std::uint32_t told_in_round_ = 0;  // of the start wait
 };
 
 }  // namespace steward::ordering

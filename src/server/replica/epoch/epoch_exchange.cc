@@ -8,6 +8,7 @@
 #include "protocol/epochs/disabled_clients.h"
 #include "protocol/epochs/kept_key.h"
 #include "protocol/epochs/safety.h"
+#include "protocol/epochs/tickets.h"
 #include "server/replica/epoch/epoch_store.h"
 #include "wire/signing.h"
 
@@ -40,12 +41,13 @@ epochs::Proposal as_asked(epochs::Proposal proposal, const wire::EpochRequest& a
 
 }  // namespace
 
-EpochExchange::EpochExchange(epochs::Chain chain, epochs::Member self,
+EpochExchange::EpochExchange(epochs::Chain chain, epochs::Member self, const Run& run,
                              std::shared_ptr<const crypto::Signer> signer, step::Outbox& box)
     : chain_(std::move(chain)),
       newest_(chain_),
       signer_(std::move(signer)),
       self_(std::move(self)),
+      ticket_(epochs::make_ticket(self_.key, run.token, run.nonce)),
       box_(box),
       routes_(self_, chain_.current().config.ordering, box),
       timer_(step::TimerClass::kEpochPoll, box) {}
@@ -190,7 +192,9 @@ void EpochExchange::take_offer(const wire::EpochRequest& request) {
 void EpochExchange::follow(const wire::ChangePage& page) {
   if (page.serial() == page_.serial() &&
       page.pending().signatures_size() == page_.pending().signatures_size()) {
-    if (turns_in(page) != turns_in(page_)) page_ = page;
+    const bool has_ended = page.ended_at() != page_.ended_at();
+    if (has_ended || turns_in(page) != turns_in(page_)) page_ = page;
+    if (has_ended) form_link();
     return;
   }
   page_ = page;
@@ -248,23 +252,17 @@ wire::Readiness EpochExchange::readiness(const wire::EpochRequest& asked,
   } else {
     const Bytes& change = page_.pending().change();
     const wire::Absentees* absent = asked.has_absent() ? &asked.absent() : nullptr;
+    const wire::Ticket* ticket = epochs::needs_ticket(*proposal_->next, self_) ? &ticket_ : nullptr;
     readiness.set_signature(
-        signer_->sign(wire::ready_statement(chain_.cluster_id(), change, state, absent)));
+        sign(wire::ready_statement(chain_.cluster_id(), change, state, absent, ticket)));
   }
   return readiness;
 }
 
 // --- the end of the epoch
 
-void EpochExchange::witness(const Bytes& change_digest) {
-  if (std::exchange(witnessed_, change_digest) == change_digest) return;
-  put_witnessed(chain_.current().number, change_digest, box_.output().write);
-  box_.output().sync = true;
-}
-
 void EpochExchange::vote(const wire::EpochEnd& end) {
   if (!signer_ || votes_.contains(self_.key)) return;
-  witness(end.change_digest());
   wire::EndVote& own = votes_[self_.key];
   *own.mutable_end() = end;
   own.mutable_by()->set_key(self_.key);
@@ -291,6 +289,7 @@ void EpochExchange::take_vote(const Bytes& from, const wire::EndVote& vote) {
   end.mutable_state()->set_position(vote.end().state().position());
   end.mutable_state()->set_digest(vote.end().state().digest());
   end.set_rules(vote.end().rules());
+  end.set_tickets_digest(vote.end().tickets_digest());
   kept.mutable_by()->set_key(from);
   kept.mutable_by()->set_signature(vote.by().signature());
   if (self_.role == epochs::Role::kTrustedNode) vote_with_executors(end);
@@ -334,8 +333,10 @@ void EpochExchange::form_link() {
   wire::EpochLink link;
   *link.mutable_change() = proposal_->signed_change;
   *link.mutable_end() = *end;
+  *link.mutable_tickets() = page_.tickets();
   for (const Bytes& key : voters) *link.add_votes() = votes_.at(key).by();
-  // It fails if this server has not heard of the change that was finished.
+  // It fails if this server has not executed the final batch, and it then gets the link from
+  // others.
   if (newest_.append(link) && is_asking_) timer_.restart(interval());
 }
 
@@ -379,10 +380,8 @@ wire::EpochReply EpochExchange::answer(const Bytes& asker, const wire::EpochRequ
   if (request.wants_page() || request.ready_at() > 0) *reply.mutable_page() = page_;
   const epochs::Epoch& now = chain_.current();
   if (reply.has_page() && !now.keys->is_client(asker)) reply.mutable_page()->clear_proposals();
-  // An operator asks this only before it finishes the change. A member that then lags is not in
-  // doubt.
-  if (request.ready_at() > 0 && page_.has_pending() && now.keys->is_operator(asker)) {
-    witness(crypto::sha256(page_.pending().change()).str());
+  if (request.ready_at() > 0 && self_.role != epochs::Role::kExecutor) {
+    *reply.mutable_ticket() = ticket_;
   }
   if (request.wants_page() && now.number == 0 && now.keys->is_operator(asker)) {
     reply.set_cluster_file(now.listed.cluster_file());

@@ -13,6 +13,7 @@
 #include "crypto/signature.h"
 #include "protocol/epochs/chain.h"
 #include "server/replica/epoch/question_routes.h"
+#include "server/replica/process_memory.h"
 #include "server/step/timer.h"
 #include "wire/client.pb.h"
 
@@ -21,12 +22,14 @@ namespace steward::replica {
 class EpochExchange {
  public:
   // `box` outlives it. Without a signer, as in a tool, it asks nobody.
-  EpochExchange(epochs::Chain chain, epochs::Member self,
+  EpochExchange(epochs::Chain chain, epochs::Member self, const Run& run,
                 std::shared_ptr<const crypto::Signer> signer, step::Outbox& box);
 
   const epochs::Chain& chain() const { return chain_; }
   const std::optional<epochs::Proposal>& proposal() const { return proposal_; }
   const epochs::Member& self() const { return self_; }
+  const wire::Ticket& ticket() const { return ticket_; }
+  Bytes sign(BytesView statement) const { return signer_ ? signer_->sign(statement) : Bytes(); }
   QuestionRoutes& routes() { return routes_; }
   // The newest epoch with members that this server has connections to.
   const epochs::Epoch& within_reach() const;
@@ -71,7 +74,6 @@ class EpochExchange {
   void offer_links(const Bytes& to, std::uint32_t its_epoch);
   void take_offer(const wire::EpochRequest& request);
   Duration interval() const;
-  void witness(const Bytes& change_digest);
   void take_vote(const Bytes& from, const wire::EndVote& vote);
   std::set<Bytes> voters_for(const wire::EpochEnd& end) const;
   void vote_with_executors(const wire::EpochEnd& end);
@@ -83,6 +85,7 @@ class EpochExchange {
   epochs::Chain newest_;  // It is longer once the epoch is over.
   const std::shared_ptr<const crypto::Signer> signer_;
   const epochs::Member self_;
+  const wire::Ticket ticket_;
   step::Outbox& box_;
   QuestionRoutes routes_;
   step::Timer timer_;
@@ -90,7 +93,6 @@ class EpochExchange {
   std::optional<epochs::Proposal> proposal_;
   Status safety_;  // of the pending change, which may not even be readable
   std::map<Bytes, wire::EndVote> votes_;
-  Bytes witnessed_;  // the digest of the last change that this run has noted in its store
   bool refuses_readers_ = false;
   bool refuses_accountability_ = false;
   bool is_asking_ = false;

@@ -157,6 +157,7 @@ void Handover::store_final_state() {
   end.set_change_digest(crypto::sha256(execution_.change().pending().change()).str());
   end.mutable_state()->set_position(execution_.position());
   end.mutable_state()->set_digest(state::pages_root(pages).str());
+  end.set_tickets_digest(wire::digest_of(execution_.change().tickets()));
   end.set_rules(kRulesFieldLimit.number());  // The change names a later version.
   offers_.keep(execution_.position(), pages);
   stored_.put(execution_.position(), std::move(pages));

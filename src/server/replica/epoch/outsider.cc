@@ -6,7 +6,6 @@
 #include "common/overloaded.h"
 #include "common/probe.h"
 #include "protocol/epochs/link_version.h"
-#include "server/step/store_layout.h"
 #include "wire/sessions.h"
 #include "wire/signing.h"
 
@@ -48,7 +47,7 @@ Outsider::Outsider(Options& options)
       invitation_(std::move(options.invitation)),
       box_(options.self, 0),
       exchange_(*options.chain, epochs::member_of(options.config, *options.keys, options.self),
-                options.signer, box_) {}
+                options.memory ? options.memory->run : Run(), options.signer, box_) {}
 
 step::Output Outsider::start() {
   exchange_.start();
@@ -101,12 +100,6 @@ void Outsider::on_request(step::ConnectionId connection, const verify::EpochAske
     const std::string other =
         epochs::version_obstacle(exchange_.proposal(), Rules(asked.request.rules()));
     if (!other.empty()) *reply.mutable_readiness() = exchange_.readiness(asked.request, {}, other);
-  }
-  // Nobody asks once the change is finished. A server that has been ready therefore cannot be one
-  // that has voted in the next epoch and then lost its disk.
-  if (!reply.readiness().signature().empty()) {
-    step::layout::put_own_life({}, box_.output().write);
-    box_.output().sync = true;
   }
   exchange_.routes().answer(*asker, std::move(reply));
 }

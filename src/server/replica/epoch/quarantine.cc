@@ -4,69 +4,74 @@
 #include <functional>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include "common/probe.h"
-#include "server/ordering/counters.h"
-#include "server/ordering/operator_commands.h"
-#include "server/ordering/recovery/epoch_recovery.h"
+#include "protocol/epochs/tickets.h"
+#include "server/replica/epoch/store_admission.h"
 
 namespace steward::replica {
 namespace {
+
+using Memory = ordering::Ordering::Memory;
 
 constexpr Duration kQuickQuestion = 100ms;
 constexpr Duration kSlowQuestion = 1s;
 constexpr std::uint32_t kQuickQuestions = 50;
 
 const char* why_silent(wire::QuarantineReason reason) {
-  if (reason == wire::QUARANTINE_EMPTY) return "is in quarantine, because its store began empty";
-  if (reason == wire::QUARANTINE_RESTORED) return "is in quarantine, because its store is a copy";
-  return "is in quarantine, because its site has forgotten what it promised";
+  switch (reason) {
+    case wire::QUARANTINE_EMPTY:
+      return "is in quarantine, because its store began empty";
+    case wire::QUARANTINE_RESTORED:
+      return "is in quarantine, because its store is a copy";
+    case wire::QUARANTINE_CONTRADICTED:
+      return "is in quarantine, because its site has forgotten what it promised";
+    case wire::QUARANTINE_OUTVOTED:
+      return "is in quarantine, because its peers have forgotten votes that it remembers";
+    default:
+      return "is in quarantine, because the last change has not admitted its store";
+  }
 }
 
 }  // namespace
 
-bool Quarantine::is_enabled() const {
-  return ordering::has_epoch_recovery(epoch_) && !epoch_.site().is_executor(epoch_.self.server);
-}
+Quarantine::Quarantine(const ordering::EpochConfig& epoch, EpochExchange& exchange,
+                       std::shared_ptr<ProcessMemory> memory, step::Outbox& box)
+    : epoch_(epoch),
+      exchange_(exchange),
+      memory_(std::move(memory)),
+      box_(box),
+      timer_(step::TimerClass::kQuarantine, box),
+      founder_(exchange, box) {}
 
-// A process declares its restore only once, or a new epoch would undo what it has found out since.
-bool Quarantine::open(const step::layout::Stored& stored, bool restored,
-                      std::shared_ptr<ProcessMemory> memory) {
-  memory_ = std::move(memory);
-  is_stored_ = stored.quarantine.has_value();
-  is_blank_ = stored.is_blank();
-  has_run_ = stored.own_life && stored.own_life->life().incarnation() > 0;
+ordering::Confirmation Quarantine::open(const step::layout::Stored& stored) {
+  if (epoch_.site().is_executor(epoch_.self.server)) return ordering::Confirmation::kGiven;
+  record_ = stored.quarantine.value_or(wire::Quarantine());
+  if (record_.token() == 0) record_.set_reason(wire::QUARANTINE_EMPTY);
+  has_run_ = stored.own_life.has_value();
+  is_leaving_ =
+      record_.reason() != wire::QUARANTINE_NONE && memory_->run.recovers_in == epoch_number();
+  holds_ = record_.reason() != wire::QUARANTINE_NONE && !is_leaving_;
   const auto is_of_batch = [](const agreement::Record& record) { return record.sequence > 0; };
-  has_batches_ = stored.snapshot > 0 || std::ranges::any_of(stored.records, is_of_batch);
-  if (!is_enabled()) return restored;
-  if (is_stored_) record_ = *stored.quarantine;
-  if (!is_stored_ && is_blank_) record_.set_reason(wire::QUARANTINE_EMPTY);
-  if (restored && (!memory_->has_noted_restore || !is_stored_)) {
-    // A copy of a contradicted store is known to be incomplete, so nobody may attest it.
-    const bool is_refuted = has_run_ && record_.reason() == wire::QUARANTINE_CONTRADICTED &&
-                            Rules(epoch_.keys->rules).has(Feature::kAttestedCopies);
-    record_.Clear();
-    record_.set_reason(is_refuted ? wire::QUARANTINE_CONTRADICTED : wire::QUARANTINE_RESTORED);
-  }
-  const bool is_copy = restored || record_.reason() == wire::QUARANTINE_RESTORED;
-  if (record_.free_from() > 0 && record_.free_from() <= exchange_.chain().current().number) {
-    probe<"new epoch ends a quarantine">();
-    record_.Clear();
-  }
-  is_unsaved_ =
-      !is_stored_ || record_.SerializeAsString() != stored.quarantine->SerializeAsString();
-  return is_copy;
+  const bool has_batches = stored.snapshot > 0 || std::ranges::any_of(stored.records, is_of_batch);
+  founder_.open(stored.founding, holds_ && record_.reason() == wire::QUARANTINE_EMPTY &&
+                                     epoch_number() == 0 && !has_batches);
+  if (is_leaving_) return ordering::Confirmation::kByRecovery;
+  return is_run_confirmed() ? ordering::Confirmation::kGiven : ordering::Confirmation::kNeeded;
 }
 
-// A record from an epoch with this mode says nothing of what happens to the store without it.
+// A run that a link lists has seen every later epoch. Peers vouch only for their own epoch, which
+// may have been over when they did so.
+bool Quarantine::is_run_confirmed() const {
+  const auto lists_it = [this](const epochs::EpochPtr& epoch) {
+    return epochs::confirms(epoch->link.tickets(), exchange_.ticket());
+  };
+  return memory_->run.confirmed_in == epoch_number() ||
+         std::ranges::any_of(exchange_.chain().epochs(), lists_it);
+}
+
 void Quarantine::start() {
-  if (is_stored_ && !is_enabled()) {
-    step::layout::put_quarantine(std::nullopt, box_.output().write);
-    box_.output().sync = true;
-  }
-  if (is_unsaved_) store();
-  if (!holds()) return;
+  if (!holds_) return;
   exchange_.begin_asking();
   timer_.start(Duration(0));
 }
@@ -78,176 +83,106 @@ void Quarantine::store() {
 
 // --- questions and answers
 
-void Quarantine::on_timer() {
+void Quarantine::on_timer(step::TimerClass timer) {
+  if (timer == step::TimerClass::kFoundingStored) return founder_.on_durable();
   timer_.on_fired();
-  memory_->has_noted_restore = true;  // The first step has been written, and was not abandoned.
-  if (!holds()) return;
-  std::vector<ServerId> to;
-  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
-    for (ServerIndex server = 0; server < epoch_.servers_of(site); ++server) {
-      if (ServerId{site, server} != epoch_.self) to.push_back({site, server});
-    }
-  }
   wire::Introduction question;
   question.mutable_quarantine_question()->set_nonce(epoch_.nonce);
-  box_.send(std::move(to), wire::KIND_INTRODUCTION, question);
+  question.mutable_quarantine_question()->set_wants_founding(founder_.awaits_signatures());
+  box_.send(epoch_.other_servers(), wire::KIND_INTRODUCTION, question);
   timer_.start(++rounds_ < kQuickQuestions ? kQuickQuestion : kSlowQuestion);
 }
 
 bool Quarantine::on_message(ServerId from, const verify::Inbound& message,
                             const ordering::Ordering* running, bool has_ended) {
   const auto* in = std::get_if<verify::Introduced>(&message);
-  if (in != nullptr && in->body.has_quarantine_question()) {
-    answer(from, in->body.quarantine_question().nonce(), running, has_ended);
-    return true;
+  if (in == nullptr) return false;
+  if (in->body.has_quarantine_question()) {
+    answer(from, in->body.quarantine_question(), running, has_ended);
+  } else if (in->body.has_quarantine_answer()) {
+    on_answer(from, in->body.quarantine_answer());
+  } else if (!in->body.has_founding()) {
+    return false;
+  } else if (founder_.awaits_signatures() && founder_.take(in->body.founding())) {
+    probe<"server is told of the founding">();
+    on_founded();
   }
-  if (in == nullptr || !in->body.has_quarantine_answer()) return false;
-  on_answer(from, in->body.quarantine_answer());
   return true;
 }
 
-// A server that has not replayed its log does not know what that holds. One that has lost state
-// knows as little, but it counts among the faulty ones, and so does a blank one that once ran.
-void Quarantine::answer(ServerId to, std::uint64_t nonce, const ordering::Ordering* running,
-                        bool has_ended) {
+// The asker may have voted in the next epoch, so a server at the end of this one is no witness.
+void Quarantine::answer(ServerId to, const wire::QuarantineQuestion& question,
+                        const ordering::Ordering* running, bool has_ended) {
   wire::Introduction message;
-  wire::QuarantineAnswer& answer = *message.mutable_quarantine_answer();
-  answer.set_nonce(nonce);
-  if (running == nullptr) {
-    answer.set_has_heard(!is_blank_);
-    answer.set_has_ended(!is_blank_ && !holds());
-  } else {
-    answer.set_has_heard(running->has_heard_from(to));
-    answer.set_has_ended(has_ended || exchange_.has_voted());
-    answer.set_is_intact(!record_.is_unconfirmed() &&
-                         running->memory() == ordering::Ordering::Memory::kIntact);
+  if (question.wants_founding() && founder_.complete_list() != nullptr) {
+    *message.mutable_founding() = *founder_.complete_list();
+    box_.send({to}, wire::KIND_INTRODUCTION, message);
   }
+  const bool recovers = running != nullptr && running->memory() == Memory::kServerHasLostState;
+  wire::QuarantineAnswer& answer = *message.mutable_quarantine_answer();
+  answer.set_nonce(question.nonce());
+  answer.set_is_witness(running != nullptr && running->voting() && !has_ended &&
+                        !exchange_.has_voted());
+  answer.set_is_admitted(!holds_ && !is_leaving_ && !recovers);
+  answer.set_is_unused(founder_.is_unused());
   box_.send({to}, wire::KIND_INTRODUCTION, message);
 }
 
-void Quarantine::on_answer(ServerId from, const wire::QuarantineAnswer& answer) {
-  if (!holds() || answer.nonce() != epoch_.nonce) return;
-  Witness& witness = witnesses_[from];
-  witness.has_not_heard |= !answer.has_heard();
-  witness.has_not_ended |= !answer.has_ended();
-  witness.is_intact = answer.is_intact();
-  if (from.site == epoch_.self.site) witness.has_not_heard = !answer.has_heard();
-  review();
-}
-
-bool Quarantine::takes(const verify::ClientInbound& message) const {
-  if (std::holds_alternative<verify::CopiesAttested>(message)) return true;
-  const auto* statement = std::get_if<verify::DeclaredGone>(&message);
-  return holds() && statement != nullptr && !statement->request.has_server();
-}
-
-void Quarantine::declare_gone(const verify::DeclaredGone& statement, ordering::Ordering& ordering) {
-  if (!ordering::declare_gone(statement, epoch_, ordering, box_) || !holds()) return;
-  gone_.insert(statement.request.site());
-  review();
-}
-
-// A copy from an earlier epoch has lost its log on entering this one, and is most likely outdated.
-bool Quarantine::can_be_attested() const {
-  return record_.reason() == wire::QUARANTINE_RESTORED && has_run_ &&
-         Rules(epoch_.keys->rules).has(Feature::kAttestedCopies);
-}
-
-// The ordering still takes the store for a copy, and checks it against its peers and other sites.
-void Quarantine::attest(const verify::CopiesAttested& statement) {
-  if (!can_be_attested() || std::ranges::count(statement.request.runs(), epoch_.nonce) == 0) {
-    return box_.count(ordering::counters::kStaleStatement);
-  }
-  if (!attesting_operators_.insert(statement.client).second) return;
-  box_.output().orders.push_back("statement of " + to_hex(statement.client) +
-                                 ": this copy of the store is complete");
-  if (attesting_operators_.size() < epoch_.keys->operators_needed) return;
-  probe<"operators end the quarantine of a complete copy">();
-  record_.Clear();
-  record_.set_is_unconfirmed(true);
-  store();
-}
-
-// --- what the answers allow
-
 template <class Predicate>
-std::uint32_t Quarantine::count(SiteId site, const Predicate& predicate) const {
-  const auto matches = [&](const auto& entry) { return std::invoke(predicate, entry.second); };
-  return static_cast<std::uint32_t>(std::count_if(witnesses_.lower_bound({site, 0}),
-                                                  witnesses_.lower_bound({site + 1, 0}), matches));
+std::uint32_t Quarantine::count_peers(const Predicate& predicate) const {
+  return static_cast<std::uint32_t>(std::ranges::count_if(answers_, [&](const auto& entry) {
+    return entry.first.site == epoch_.self.site && std::invoke(predicate, entry.second);
+  }));
 }
 
-bool Quarantine::is_silent(SiteId site) const {
-  const auto any = [](const Witness& /*witness*/) { return true; };
-  return count(site, any) < epoch_.cluster.sites[site].quorums().quorum();
-}
-
-// A quorum of a site includes a correct server of each quorum that has acted for it. So many sites
-// include a correct one of each quorum that this site was part of.
-bool Quarantine::other_sites_attest(bool Witness::*fact) const {
-  std::uint32_t attesting = 0;
-  bool others_are_gone = true;
-  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
-    if (site == epoch_.self.site) continue;
-    const bool attests = count(site, fact) >= epoch_.cluster.sites[site].quorums().quorum();
-    attesting += attests ? 1 : 0;
-    others_are_gone &= attests || (gone_.contains(site) && is_silent(site));
+// The store changes only once the site is known to work without it.
+void Quarantine::on_answer(ServerId from, const wire::QuarantineAnswer& answer) {
+  if (!holds_ || answer.nonce() != epoch_.nonce) return;
+  answers_[from] = answer;
+  if (waits_for_readmission(record_.reason()) ||
+      count_peers(&wire::QuarantineAnswer::is_witness) < epoch_.site().quorums().quorum()) {
+    return;
   }
-  const Quorums sites = epoch_.cluster.quorums();
-  return attesting >= sites.knowers() || (others_are_gone && attesting + 1 >= sites.quorum());
+  probe<"server leaves quarantine to recover">();
+  memory_->run.recovers_in = epoch_number();
+  box_.output().then = step::Then::kReopen;
 }
 
-// The site has to order without a server that has lost state, so that server needs a quorum anyway.
-// One that starts late in a new cluster may be needed for the quorum, and nobody has met it.
-bool Quarantine::is_site_intact() const {
-  const SiteId own = epoch_.self.site;
-  const std::uint32_t quorum = epoch_.site().quorums().quorum();
-  if (count(own, &Witness::is_intact) >= quorum) return !may_hold_other_batches();
-  const auto is_stranger = [](const Witness& peer) { return peer.is_intact && peer.has_not_heard; };
-  return record_.reason() == wire::QUARANTINE_EMPTY && exchange_.chain().current().number == 0 &&
-         count(own, is_stranger) >= std::max(quorum - 1, 1U);
+// --- the founding
+
+void Quarantine::on_request(step::ConnectionId connection, const verify::FoundingAsked& asked) {
+  if (founder_.on_request(connection, asked)) on_founded();
 }
 
-// Peers that lost their disks before another site had heard from them count as a new site, and use
-// its sequence numbers again. Only peers that still know this server can rule that out.
-bool Quarantine::may_hold_other_batches() const {
-  const auto knows_it = [](const Witness& peer) { return peer.is_intact && !peer.has_not_heard; };
-  return has_batches_ && count(epoch_.self.site, knows_it) < epoch_.site().quorums().one_correct();
-}
-
-bool Quarantine::is_site_known() const {
-  const auto has_heard = [](const Witness& witness) { return !witness.has_not_heard; };
-  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
-    const std::uint32_t enough = epoch_.cluster.sites[site].quorums().one_correct();
-    if (site != epoch_.self.site && count(site, has_heard) >= enough) return true;
-  }
-  return false;
-}
-
-// A copy may hold batches of this epoch that no other site has seen, and its peers other ones.
-// A contradicted store is blank only in a later epoch, where it is as good as an empty one.
-void Quarantine::review() {
-  const bool is_site_new = is_blank_ && other_sites_attest(&Witness::has_not_heard);
-  const bool is_contradicted = !is_blank_ && record_.reason() == wire::QUARANTINE_CONTRADICTED;
-  if (!is_contradicted && (is_site_intact() || is_site_new)) {
-    record_.Clear();
-    record_.set_is_unconfirmed(!is_site_new);
-    return store();
-  }
-  if (record_.free_from() > 0 || !other_sites_attest(&Witness::has_not_ended)) return;
-  record_.set_free_from(exchange_.chain().current().number + 1);
+void Quarantine::on_founded() {
+  record_.clear_reason();
   store();
+  if (epochs::confirms(founder_.complete_list()->tickets(), exchange_.ticket())) {
+    memory_->run.confirmed_in = 0;
+  }
+  box_.output().then = step::Then::kReopen;
 }
 
+// --- the end of a step
+
+// The store leaves its quarantine in the write with which the ordering records its recovery.
 void Quarantine::finish_step(const ordering::Ordering& running) {
-  if (record_.is_unconfirmed() && running.voting()) {
-    record_.Clear();
+  const Memory memory = running.memory();
+  if (memory == Memory::kServerHasLostState && std::exchange(is_leaving_, false)) {
+    record_.clear_reason();
     store();
   }
-  if (!is_enabled() || running.memory() != ordering::Ordering::Memory::kSiteHasLostState) return;
-  probe<"contradicted site goes into quarantine">();
-  record_.Clear();
-  record_.set_reason(wire::QUARANTINE_CONTRADICTED);
+  if (memory == Memory::kConfirmed) memory_->run.confirmed_in = epoch_number();
+  if (memory == Memory::kSiteHasLostState) {
+    probe<"contradicted site goes into quarantine">();
+    record_.set_reason(wire::QUARANTINE_CONTRADICTED);
+  } else if (memory == Memory::kPeersHaveLostState) {
+    probe<"server keeps its state from peers that have lost theirs">();
+    record_.set_reason(wire::QUARANTINE_OUTVOTED);
+  } else {
+    return;
+  }
+  record_.set_token(epoch_.nonce);
   store();
   step::Output& out = box_.output();
   out.sends.clear();
@@ -256,23 +191,37 @@ void Quarantine::finish_step(const ordering::Ordering& running) {
   out.then = step::Then::kReopen;
 }
 
+// --- what operators and clients are told
+
+bool Quarantine::awaits_founding() const {
+  const auto is_unused = [](const auto& entry) { return entry.second.is_unused(); };
+  return founder_.is_unused() && std::ranges::all_of(answers_, is_unused);
+}
+
+bool Quarantine::needs_readmission() const {
+  if (waits_for_readmission(record_.reason())) return true;
+  const Quorums site = epoch_.site().quorums();
+  const std::uint32_t lost = 1 + count_peers(std::not_fn(&wire::QuarantineAnswer::is_admitted));
+  return lost + site.quorum() > site.peers && !awaits_founding();
+}
+
+void Quarantine::answer_probe(step::ConnectionId connection, std::uint64_t id) {
+  step::ToClient answer{connection, {}, {}};
+  wire::QueryReply& reply = *answer.message.mutable_query_reply();
+  reply.set_id(id);
+  reply.set_epoch(epoch_number());
+  reply.set_awaits_founding(awaits_founding());
+  box_.output().to_clients.push_back(std::move(answer));
+}
+
 void Quarantine::add_status(wire::StatusReply& reply) const {
-  if (!holds()) return;
-  const bool needs_readmission = !is_blank_ || is_site_known();
-  *reply.mutable_quarantine() = record_;
-  reply.mutable_quarantine()->set_needs_readmission(needs_readmission);
-  if (can_be_attested()) reply.mutable_quarantine()->set_run(epoch_.nonce);
-  reply.mutable_quarantine()->set_attestations(
-      static_cast<std::uint32_t>(attesting_operators_.size()));
-  reply.set_silent(why_silent(record_.reason()));
+  if (!holds_) return;
+  reply.mutable_quarantine()->set_reason(record_.reason());
+  reply.mutable_quarantine()->set_needs_readmission(needs_readmission());
+  reply.mutable_quarantine()->set_awaits_founding(awaits_founding());
+  reply.set_silent(awaits_founding() ? "waits for the founding of its cluster"
+                                     : why_silent(record_.reason()));
   reply.clear_wait();
-  // Until enough sites have answered, no new epoch frees the server, and `steward gone` has to.
-  if (needs_readmission && record_.free_from() > 0) return;
-  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
-    if (site != epoch_.self.site && is_silent(site) && !gone_.contains(site)) {
-      reply.mutable_wait()->add_sites(site);
-    }
-  }
 }
 
 }  // namespace steward::replica
