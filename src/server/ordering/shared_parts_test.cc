@@ -7,7 +7,7 @@ namespace {
 
 class SharedPartsTest : public PartTest {
  protected:
-  SharedParts parts_{epoch_, {}, false, {}, box_};
+  SharedParts parts_{epoch_, {}, Confirmation::kNeeded, {}, box_};
 };
 
 TEST_F(SharedPartsTest, AFullLogClosesTheWindowOfTheSameParts) {

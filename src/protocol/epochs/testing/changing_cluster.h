@@ -1,6 +1,7 @@
 // For tests: the chain of a cluster of PBFT sites with four servers each, and all its secret keys.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
@@ -14,6 +15,7 @@
 #include "crypto/ed25519_multi.h"
 #include "protocol/epochs/draft.h"
 #include "protocol/epochs/safety.h"
+#include "protocol/epochs/tickets.h"
 #include "wire/signing.h"
 
 namespace steward::epochs {
@@ -60,6 +62,8 @@ class ChangingCluster {
     }
     return keys;
   }
+  // Later links list this ticket. They give every other voter one that no store has.
+  void list(const wire::Ticket& ticket) { tickets_[ticket.key()] = ticket; }
   wire::EpochLink link(const wire::SignedChange& change, const std::set<Bytes>& voters,
                        BytesView state = "state") const {
     wire::EpochLink out;
@@ -70,6 +74,9 @@ class ChangingCluster {
     end.mutable_state()->set_position(now().initial_state().position() + kEpochLength);
     end.mutable_state()->set_digest(crypto::sha256(state).str());
     end.set_rules(kRulesFieldLimit.number());
+    if (const auto proposal = chain_.read(change))
+      *out.mutable_tickets() = tickets(*proposal->next);
+    end.set_tickets_digest(wire::digest_of(out.tickets()));
     for (const Bytes& key : voters) {
       wire::KeySignature& vote = *out.add_votes();
       vote.set_key(key);
@@ -85,6 +92,17 @@ class ChangingCluster {
   static constexpr Sequence kEpochLength = 10;
 
  private:
+  wire::Tickets tickets(const Epoch& next) const {
+    constexpr std::uint64_t kUnknown = 0x7777777777777777;
+    wire::Tickets all;
+    for (const Member& member : next.members()) {
+      if (!needs_ticket(next, member)) continue;
+      *all.Add() = tickets_.contains(member.key) ? tickets_.at(member.key)
+                                                 : make_ticket(member.key, kUnknown, kUnknown);
+    }
+    return all;
+  }
+
   Chain first_epoch(std::uint32_t sites, Rules version) {
     ClusterConfig config;
     config.name = "changing";
@@ -111,6 +129,7 @@ class ChangingCluster {
   }
 
   std::map<Bytes, std::shared_ptr<const crypto::Signer>> signers_;
+  std::map<Bytes, wire::Ticket> tickets_;
   std::uint16_t last_port_ = 7000;
   Chain chain_;
 };

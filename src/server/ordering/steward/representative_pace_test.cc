@@ -77,7 +77,7 @@ class RepresentativePaceTest : public PartTest {
   Duration round_trip_{0};  // to the other sites
   std::multimap<Duration, std::pair<ServerId, wire::PaceMessage>> answers_;
   RepresentativePace::Position now_;
-  SharedParts shared_{epoch_, {}, false, {}, box_};
+  SharedParts shared_{epoch_, {}, Confirmation::kNeeded, {}, box_};
   UpdatePool pool_{epoch_, state_, shared_.window, shared_.transit, box_};
   UpdateWaits waits_{epoch_, state_, pool_, shared_.window, box_};
   RepresentativePace pace_{epoch_, waits_, shared_, box_};

@@ -93,7 +93,7 @@ class PacePartTest : public ComposedPartTest {
     return status;
   }
 
-  SharedParts shared_{epoch_, {}, false, {}, box_};
+  SharedParts shared_{epoch_, {}, Confirmation::kNeeded, {}, box_};
 
  private:
   void take_step() {

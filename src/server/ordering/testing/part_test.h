@@ -176,8 +176,8 @@ class PartTest : public ::testing::Test {
   site::ThresholdSign signing_ = make_threshold_sign(epoch_);
   EvidenceKeeper evidence_{signing_, epoch_.keys, epoch_.domain, box_};
   SiteSigner signer_{epoch_, signing_, evidence_, box_};
-  StartWait start_wait_{epoch_.cluster, kNonce, box_};
-  VotingGate gate_{epoch_, {}, false, start_wait_, box_};
+  StartWait start_wait_{epoch_.cluster, kNonce, Confirmation::kNeeded, {}, box_};
+  VotingGate gate_{epoch_, {}, Confirmation::kNeeded, start_wait_, box_};
   site::UpdateWindow window_ = make_update_window(epoch_.cluster);
   FlowControl flow_{epoch_.cluster, window_};
 };

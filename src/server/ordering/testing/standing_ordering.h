@@ -12,9 +12,8 @@ namespace steward::ordering {
 class StandingOrdering final : public Ordering {
  public:
   Memory memory() const override { return known_loss; }
-  bool has_heard_from(ServerId other) const override { return heard.contains(other); }
-  void declare_gone(const wire::GoneRequest& statement) override { gone.insert(statement.site()); }
 
+  void declare_gone(const wire::GoneRequest& /*statement*/) override {}
   bool load(const step::OrderingPages& /*pages*/) override { return true; }
   void replay() override {}
   void start(const std::optional<wire::StableCheckpoint>& /*installed*/) override {}
@@ -40,10 +39,8 @@ class StandingOrdering final : public Ordering {
   void add_core_counters(wire::StatusReply& /*reply*/) const override {}
   void check_invariants() const override {}
 
-  Memory known_loss = Memory::kIntact;
+  Memory known_loss = Memory::kConfirmed;
   bool votes = true;
-  std::set<ServerId> heard;
-  std::set<SiteId> gone;
 };
 
 }  // namespace steward::ordering
