@@ -15,7 +15,7 @@
 namespace steward::cli {
 namespace {
 
-Problems judge_configuration(const epochs::Epoch& epoch, const epochs::Chain* chain) {
+Problems judge_configuration(const epochs::Chain* chain) {
   Problems problems;
   if (const auto warning = chain == nullptr ? std::nullopt : epochs::warning_about_size(*chain)) {
     problems.push_back(make_problem("chain_nearly_full", {}, *warning));
@@ -81,9 +81,8 @@ Verdict judge_cluster(const epochs::Epoch& epoch, const Statuses& statuses,
                   .notes = describe_graph_limits(config, holders)};
   keep_divergences(config, holders, background.earlier, verdict.health);
   Problems& problems = verdict.health.problems;
-  for (const Problems& more :
-       {find_full_store(verdict.memory), judge_configuration(epoch, background.chain),
-        verdict.clocks.problems}) {
+  for (const Problems& more : {find_full_store(verdict.memory),
+                               judge_configuration(background.chain), verdict.clocks.problems}) {
     problems.insert(problems.end(), more.begin(), more.end());
   }
   std::istringstream lines(describe_repairs(epoch, holders) +

@@ -19,18 +19,15 @@ constexpr Duration kSlowQuestion = 1s;
 constexpr std::uint32_t kQuickQuestions = 50;
 
 const char* why_silent(wire::QuarantineReason reason) {
-  switch (reason) {
-    case wire::QUARANTINE_EMPTY:
-      return "is in quarantine, because its store began empty";
-    case wire::QUARANTINE_RESTORED:
-      return "is in quarantine, because its store is a copy";
-    case wire::QUARANTINE_CONTRADICTED:
-      return "is in quarantine, because its site has forgotten what it promised";
-    case wire::QUARANTINE_OUTVOTED:
-      return "is in quarantine, because its peers have forgotten votes that it remembers";
-    default:
-      return "is in quarantine, because the last change has not admitted its store";
+  if (reason == wire::QUARANTINE_EMPTY) return "is in quarantine, because its store began empty";
+  if (reason == wire::QUARANTINE_RESTORED) return "is in quarantine, because its store is a copy";
+  if (reason == wire::QUARANTINE_CONTRADICTED) {
+    return "is in quarantine, because its site has forgotten what it promised";
   }
+  if (reason == wire::QUARANTINE_OUTVOTED) {
+    return "is in quarantine, because its peers have forgotten votes that it remembers";
+  }
+  return "is in quarantine, because the last change has not admitted its store";
 }
 
 }  // namespace
