@@ -84,6 +84,8 @@ void Readmission::start(Actions& actions) {
 
 void Readmission::on_timer(Actions& actions) {
   if (state_ == State::kAsking) waited_ += kAskAgain;
+  // Only peers that still vote can carry a recovery, so they are asked again in each round.
+  if (state_ == State::kAsking && !must_recover() && is_tired_of_waiting()) voters_.clear();
   const std::size_t before = actions.sends.size();
   heeded_.clear();
   ask_all(actions);
@@ -282,7 +284,7 @@ void Readmission::on_hello(ServerIndex from, const verify::Introduced& in, const
   answer.set_view(options_.quorums.byzantine ? standing.installed : standing.view);
   answer.set_stable(standing.stable);
   answer.set_votes(voting());
-  answer.set_learns(state_ == State::kLearning || must_recover());
+  answer.set_learns(has_lost_state());
   actions.sends.emplace_back(from, std::move(out));
   // One that forgot may have forgotten us.
   if (!refused && hello.recovering() && state_ != State::kLearning) ask(from, actions);

@@ -102,13 +102,15 @@ class Readmission {
 
   State state() const { return state_; }
   bool voting() const { return state_ == State::kVoting; }
+  // Whether it has left quarantine or noticed a loss, and does not vote yet.
+  bool has_lost_state() const { return state_ == State::kLearning || must_recover(); }
   const wire::Life& life() const { return own_.life(); }
   // When the memory of each began, where not at first. Without the own one while it learns.
   std::map<ServerIndex, agreement::Birth> births() const;
 
   void start(Actions& actions);
   void on_timer(Actions& actions);
-  // An operator states that this peer knows of no vote that this server has forgotten.
+  // An operator attests that this server runs on no old copy, so that it need not await the peer.
   void declare_gone(ServerIndex peer, Actions& actions);
   // The peers for which this server waits even if the others are a quorum.
   std::vector<ServerIndex> awaited_peers() const;

@@ -114,7 +114,10 @@ std::uint32_t StartWait::count(SiteId site, const Predicate& predicate) const {
       std::count_if(answers_.lower_bound({site, 0}), answers_.lower_bound({site + 1, 0}), matches));
 }
 
+// No statement overrides a correct server that has shown the loss.
 bool StartWait::is_silent(SiteId site) const {
+  const auto contradictions = count(site, [this](const auto& one) { return contradicts(one); });
+  if (contradictions >= config_.sites[site].quorums().one_correct()) return false;
   const auto is_heard = [&](const auto& entry) {
     return entry.first.site == site && rounds_ - entry.second < kRoundsToSilence;
   };

@@ -30,6 +30,7 @@ class VotingGate {
 
   bool voting() const { return readmission_.voting(); }
   bool is_recovering() const { return readmission_.state() == Readmission::State::kLearning; }
+  bool has_lost_state() const { return readmission_.has_lost_state(); }
   bool is_outvoted() const { return readmission_.is_outvoted(); }
   std::uint64_t memory_since() const { return readmission_.life().since(); }
   std::map<ServerIndex, agreement::Birth> births() const { return readmission_.births(); }

@@ -47,7 +47,8 @@ StartWait::Here PromiseGuard::here(const hierarchy::Progress& now) const {
 bool PromiseGuard::on_message(ServerId from, const wire::Introduction& in,
                               const hierarchy::Progress& now,
                               const hierarchy::LastVotes& last_votes) {
-  if (in.has_start_question()) {
+  // A server that has lost state has forgotten the votes of other sites too.
+  if (in.has_start_question() && !gate_.has_lost_state()) {
     start_wait_.on_question(from, in.start_question(), here(now), last_votes.of(from.site));
   } else if (in.has_start_answer()) {
     start_wait_.on_answer(from, in.start_answer());
