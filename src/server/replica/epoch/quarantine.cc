@@ -218,7 +218,9 @@ void Quarantine::add_status(wire::StatusReply& reply) const {
   reply.mutable_quarantine()->set_awaits_founding(awaits_founding());
   reply.set_silent(awaits_founding() ? "waits for the founding of its cluster"
                                      : why_silent(record_.reason()));
+  // The ordering has not started, and so knows nothing about its site.
   reply.clear_wait();
+  reply.clear_site_silence();
 }
 
 }  // namespace steward::replica
