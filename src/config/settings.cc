@@ -48,6 +48,9 @@ Status apply_setting(toml::table& root, const std::string& setting) {
                      ": each server reads this key from its own cluster file, so edit those files "
                      "and restart the servers one at a time");
   }
+  if (path == "recovery") {
+    return bad_input(setting + ": this setting is gone, because every cluster has quarantine");
+  }
   const std::size_t dot = path.rfind('.');
   const std::string key = path.substr(dot + 1);
   toml::table* table = table_named(root, dot == std::string::npos ? "" : path.substr(0, dot));

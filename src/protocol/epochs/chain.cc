@@ -171,10 +171,10 @@ wire::EpochReply Chain::answer(const wire::EpochRequest& request) const {
   reply.set_epoch(current().number);
   reply.set_first_link(request.epoch());
   std::size_t bytes = 0;
-  for (std::size_t number = std::size_t{request.epoch()} + 1;
-       number < epochs_.size() && bytes < kEnoughLinkBytes; ++number) {
-    *reply.add_links() = epochs_[number]->link;
+  for (std::size_t number = std::size_t{request.epoch()} + 1; number < epochs_.size(); ++number) {
     bytes += epochs_[number]->link.ByteSizeLong();
+    if (bytes > kEnoughLinkBytes && !reply.links().empty()) break;
+    *reply.add_links() = epochs_[number]->link;
   }
   return reply;
 }

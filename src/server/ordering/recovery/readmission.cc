@@ -148,7 +148,7 @@ void Readmission::on_answer(ServerIndex from, const wire::HelloAnswer& answer,
   confirmed_.insert(from);
   if (!answer.learns()) admitted_.insert(from);
   voters_.erase(from);
-  if (answer.votes()) voters_.insert(from);
+  if (answer.votes() && !answer.learns()) voters_.insert(from);
   if (reach_in(answer.known()).covers(asked())) granters_.insert(from);
   if (granters_.size() + 1 >= options_.quorums.quorum()) granted_ = asked();
   if (admitted_.size() >= options_.quorums.knowers() && !own_.settled()) {
@@ -156,7 +156,7 @@ void Readmission::on_answer(ServerIndex from, const wire::HelloAnswer& answer,
     actions.durable = true;
   }
   admit_if_recognised(actions);
-  // A peer that refuses does not count, or Byzantine ones could make an intact server recover.
+  // Only peers that confirm count, or Byzantine ones could make an intact server recover.
   if (state_ == State::kAsking && is_tired_of_waiting() &&
       voters_.size() >= options_.quorums.quorum()) {
     probe<"server recovers because it lacks a confirmation">();
