@@ -1,5 +1,3 @@
-#include "cli/cluster/gone.h"
-
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -9,11 +7,13 @@
 #include "cli/client/operator_client.h"
 #include "cli/client/witnesses.h"
 #include "cli/commands.h"
+#include "cli/status/recovery_status.h"
 #include "process/cluster_keys.h"
 #include "process/exit_code.h"
 #include "process/options.h"
 #include "process/output.h"
 #include "process/server_names.h"
+#include "server/runtime/waits.h"
 #include "wire/signing.h"
 
 namespace steward::cli {
@@ -47,6 +47,11 @@ class GoneCommand {
       if (before->empty()) return Error{ErrorCode::kUnavailable, "no server answers"};
       return fmt::format("No server that answers is waiting for {}.", name());
     }
+    if (std::ranges::none_of(waiting, [&](ServerId id) { return helps(before->at(id)); })) {
+      return bad_input(
+          "the waiting servers hear no quorum, which no statement can replace: start or reconnect "
+          "the peers that `steward status` names");
+    }
     if (Status made = make_statement(*before, *request.mutable_gone_request()); !made) {
       return made.error();
     }
@@ -62,7 +67,7 @@ class GoneCommand {
                                                 ": run this command again"};
     }
     return fmt::format(
-        "{} no longer wait for {}. If it returns, start it on empty data directories.",
+        "{} no longer wait for {}. Do not erase its disks, because it can return with them.",
         process::labels_of(epoch_, waiting), name());
   }
 
@@ -83,15 +88,13 @@ class GoneCommand {
   }
 
   bool is_running(const Statuses& statuses) const {
-    if (!is_site_) {
-      const auto status = statuses.find({flags_.site, flags_.server});
-      return status != statuses.end() && !status->second.quarantine().needs_readmission();
-    }
-    // A site that awaits its readmission does not answer the servers that wait after their start.
-    const auto servers = std::ranges::count_if(statuses, [this](const auto& entry) {
-      return entry.first.site == flags_.site && !entry.second.quarantine().needs_readmission();
-    });
-    return servers >= config_.sites[flags_.site].quorums().quorum();
+    return is_site_ ? can_confirm(config_, statuses, flags_.site)
+                    : can_confirm(statuses, {flags_.site, flags_.server});
+  }
+
+  bool helps(const wire::StatusReply& waiting) const {
+    return is_site_ ? runtime::gone_helps_with_sites(config_, waiting)
+                    : runtime::gone_helps_with_servers(config_.sites[flags_.site], waiting);
   }
 
   std::set<ServerId> waiting_in(const Statuses& statuses) const {
@@ -170,23 +173,17 @@ int declare_gone(GoneFlags& flags) {
 
 }  // namespace
 
-Status declare_server_gone(const OperatorOptions& connection, const epochs::Epoch& epoch,
-                           ServerId server) {
-  const GoneFlags flags{connection, server.site, server.server, {}};
-  const auto said = GoneCommand(flags, epoch).run();
-  return said ? Status() : Status(said.error());
-}
-
 void add_gone(process::Verb app, int& exit_code) {
   auto flags = std::make_shared<GoneFlags>();
   const process::Verb verb = app.add_subcommand(
       "gone",
-      "State that a site or server is gone, so that others stop waiting.\n"
-      "Servers that start on empty or restored disks wait for their peers, which may be\n"
-      "the only ones that know what those disks have forgotten. `steward status` says\n"
-      "who waits for whom. Use this command if the peer has never run or is lost for\n"
-      "good. Acknowledged writes that only that peer holds are lost. The statement needs\n"
-      "an operator's key, is logged, and ends only the present wait.");
+      "End the wait of restarted servers for a silent site or server.\n"
+      "A restarted server or site waits for peers that could know of votes that its\n"
+      "disk lacks. `steward status` says who waits for whom. With this command you\n"
+      "attest that no waiting server runs on an older copy of its disk. If one does,\n"
+      "acknowledged writes that only the silent peer holds are lost. The statement needs\n"
+      "an operator's key, is logged, and ends only the present wait. It replaces no\n"
+      "quorum and ends no quarantine. The peer may return with its disks.");
   add_operator_options(verb, flags->connection);
   const process::Option site = process::add_site_option(
       verb, flags->connection.cluster, flags->site, "The site that is gone, or whose server is");

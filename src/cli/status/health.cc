@@ -18,6 +18,7 @@
 #include "cli/status/server_lists.h"
 #include "cli/status/store_loss.h"
 #include "cli/status/stuck_status.h"
+#include "server/runtime/waits.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
 #include "wire/status_counters.h"
@@ -436,6 +437,21 @@ Problems find_restore(const ClusterConfig& config, const Statuses& holders) {
   return {make_problem("restore_under_way", {})};
 }
 
+// No server votes yet, so the only other problems are those that would hinder the founding.
+Health judge_new_cluster(const epochs::Epoch& epoch, const Statuses& statuses, const Reach& reach) {
+  Health health;
+  health.problems = judge_sites(epoch, statuses, reach);
+  std::erase_if(health.problems, [](const Problem& one) { return one.code != "servers_absent"; });
+  for (auto&& more :
+       {find_stuck(epoch, statuses), find_stuck_work(epoch, statuses), reach.problems(epoch),
+        find_twins(epoch, statuses), find_different(epoch, statuses)}) {
+    health.problems.insert(health.problems.end(), more.begin(), more.end());
+  }
+  health.problems.push_back(make_problem("awaits_founding", {}, runtime::advise_founding()));
+  health.can_lose = "It serves nothing until it is founded.";
+  return health;
+}
+
 }  // namespace
 
 Lead leader_site(const epochs::Epoch& epoch, const Statuses& all) {
@@ -459,6 +475,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   }
   const ClusterConfig& config = epoch.config;
   const Reach reach(config, statuses);
+  if (awaits_founding(epoch, statuses)) return judge_new_cluster(epoch, statuses, reach);
   const Statuses voters = without_executors(config, statuses);
   const Statuses holders = without_trusted_nodes(config, statuses);
   const Standstill standstill = find_standstill(epoch, voters, reach);
@@ -468,7 +485,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   health.orders = orders;
   const Problems restore = find_restore(config, holders);
   const Problems catch_ups = find_catch_ups(config, statuses, health.catching_up);
-  const Readmissions readmissions = find_readmissions(epoch, voters, reach);
+  const Readmissions readmissions = find_readmissions(epoch, statuses, reach);
   health.to_readmit = readmissions.sites;
   health.healthy =
       orders && unanswered.empty() && restore.empty() && check_upgraded(epoch, statuses).ok();
@@ -505,7 +522,9 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   }
   if (!orders) {
     health.can_lose =
-        "It cannot order updates now; reads go on where enough servers of a site live.";
+        readmissions.is_stopped
+            ? "It cannot order updates, and will not resume by itself."
+            : "It cannot order updates now; reads go on where enough servers of a site live.";
     return health;
   }
   if (has_stopped_site(config, voters)) {

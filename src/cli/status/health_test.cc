@@ -98,8 +98,10 @@ TEST(Health, ASiteThatHasForgottenIsALostOne) {
   statuses.at({1, 1}).set_site_silence(wire::SITE_LEARNS);
   const Health health = judge(abc(), statuses);
   EXPECT_TRUE(health.healthy);
-  ASSERT_EQ(health.problems.size(), 1U);
-  EXPECT_TRUE(health.problems[0].text.starts_with("site b does not vote: it has forgotten"));
+  ASSERT_EQ(health.problems.size(), 2U);
+  EXPECT_TRUE(health.problems[0].text.starts_with("site b does not vote: it "));
+  EXPECT_EQ(health.problems[1].code, "site_lost_state");
+  EXPECT_EQ(health.to_readmit, std::set<SiteId>{1});
   std::erase_if(statuses, [](const auto& one) { return one.first.site == 2; });
   EXPECT_FALSE(judge(abc(), statuses).healthy);
 }

@@ -154,16 +154,20 @@ inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({
     {.code = "site_not_voting",
      .sentence = "site {} does not vote: it {}",
      .excerpt = "site {} does not vote",
-     .remedy = "Start what is down, and wait while the [site "
-               "recovers](recovery.md#a-whole-site-has-lost-its-disks)."},
+     .remedy = "If it lasts, another line says [whom the site waits "
+               "for](recovery.md#servers-wait-for-a-site-or-a-server), or how to readmit it."},
+    {.code = "awaits_founding",
+     .sentence = "the cluster waits for its founding: {}",
+     .excerpt = "waits for its founding",
+     .remedy = "[Found a new cluster](installing.md#found-the-cluster). If this cluster has ever "
+               "run, [find its disks instead](recovery.md#the-cluster-has-stopped)."},
     {.code = "site_awaited",
-     .sentence = "site {} waits for site {}: start or reconnect that site; if it has never run or "
-                 "is lost for good, run `steward gone --site {}`",
+     .sentence = "site {} waits for site {}: {}",
      .excerpt = "waits for site",
      .remedy =
          "Start the peer, or [declare it gone](recovery.md#servers-wait-for-a-site-or-a-server)."},
     {.code = "server_awaited",
-     .sentence = "server {} is awaited by {}: {} lost for good, run `steward gone --server {}`",
+     .sentence = "server {} is awaited by {}: {}",
      .excerpt = "is awaited by",
      .remedy =
          "Start the peer, or [declare it gone](recovery.md#servers-wait-for-a-site-or-a-server)."},
@@ -172,23 +176,31 @@ inline constexpr auto kProblemKinds = std::to_array<ProblemKind>({
      .excerpt = "cannot regain its vote",
      .remedy = "Run the command in the line, which [readmits the "
                "site](recovery.md#a-whole-site-has-lost-its-disks)."},
+    {.code = "recovery_blocked",
+     .sentence = "site {}: {} cannot recover without {}; start what is down, and if that is lost "
+                 "for good, {}",
+     .excerpt = "cannot recover without",
+     .remedy = "Start the servers that [the recovery](recovery.md#a-server-has-lost-its-disk) "
+               "needs, or follow the line."},
     {.code = "recovery_overdue",
      .sentence = "site {}: the recovery of {} is overdue; start what is down, and if that does not "
                  "help, {}",
      .excerpt = "is overdue",
      .remedy = "Run the command in the line, which [readmits the "
                "site](recovery.md#a-whole-site-has-lost-its-disks)."},
+    {.code = "server_outvoted",
+     .sentence = "server {} says that its peers vote on older copies of their disks, so it may "
+                 "hold the only copy of acknowledged writes: before any change, stop it and rescue "
+                 "its data with `steward backup --data DIR`; see "
+                 "docs/recovery.md#a-server-is-outvoted",
+     .excerpt = "may hold the only copy",
+     .remedy = "Do not erase it, and [rescue its data](recovery.md#a-server-is-outvoted)."},
     {.code = "cluster_stopped",
-     .sentence =
-         "the cluster has stopped, because too many sites may have lost state. {}, take a snapshot "
-         "of a site whose disks have run in this epoch, or else use an earlier backup, and restore "
-         "it into a cluster with new keys: see \"Replace the cluster\" in docs/recovery.md",
+     .sentence = "the cluster has stopped, because no quorum is left without the state of {}. "
+                 "Erase nothing, and find the original disks. If they are lost, {}, and restore "
+                 "that into a cluster with new keys: see docs/recovery.md#the-cluster-has-stopped",
      .excerpt = "the cluster has stopped",
-     .remedy = "[Revive or replace the cluster](recovery.md#all-machines-are-restored)."},
-    {.code = "copies_await_revival",
-     .sentence = "some servers still wait on copies of their disks. {}",
-     .excerpt = "still wait on copies",
-     .remedy = "[Revive or replace the cluster](recovery.md#all-machines-are-restored)."},
+     .remedy = "[Find the disks, or rescue the data](recovery.md#the-cluster-has-stopped)."},
 
     // The configuration needs attention.
     {.code = "epoch_behind",

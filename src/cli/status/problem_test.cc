@@ -46,10 +46,12 @@ TEST(ProblemSubjects, LeaveOutThoseThatReport) {
   ConnectedSites cluster;
   for (const ServerId witness : {ServerId{0, 0}, ServerId{0, 1}}) {
     cluster.statuses.at(witness).add_evidence()->set_server(3);
+    cluster.statuses.at(witness).set_site_silence(wire::SITE_ASKS);
     cluster.statuses.at(witness).mutable_wait()->add_sites(2);
   }
   EXPECT_EQ(codes_and_subjects(cluster),
-            (std::vector<std::string>{"server_faulty 0.3", "site_awaited c"}));
+            (std::vector<std::string>{"site_not_voting a", "leader_site_gone a",
+                                      "server_faulty 0.3", "site_awaited c"}));
 }
 
 }  // namespace

@@ -4,39 +4,55 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <string_view>
 
 #include "cli/status/server_lists.h"
 #include "server/runtime/counters.h"
+#include "server/runtime/waits.h"
 
 namespace steward::cli {
 namespace {
-
-// A status has no field for these two states. The dashboard puts quotes around them.
-constexpr std::string_view kAsksItsSite = "asks the others of its site whether they know better";
-constexpr std::string_view kLearnsFromItsSite = "has forgotten what it promised, and learns";
 
 // An answer takes a moment. Learning takes hundreds of empty batches, at as few as 8 a second.
 constexpr Duration kLongestAsking = 30s;
 constexpr Duration kLongestLearning = 300s;
 
-bool gives_as_reason(const wire::StatusReply& status, std::string_view reason) {
-  return status.silent().find(reason) != std::string::npos;
+bool is_outvoted(const wire::StatusReply& status) {
+  return status.quarantine().reason() == wire::QUARANTINE_OUTVOTED;
 }
 
-// Such a server votes again only if a quorum of its site works without it.
-bool has_lost_promises(const wire::StatusReply& status) {
-  return status.quarantine().needs_readmission() || gives_as_reason(status, kLearnsFromItsSite);
-}
-
-// A new epoch would not help a server that merely lacks peers to answer it.
+// A new epoch would not help a server that merely lacks peers to answer it, and would make an
+// outvoted server discard its data.
 bool is_overdue(const wire::StatusReply& status, bool does_site_work) {
   const Duration silent = duration_of(status, runtime::counters::kNotVotingMs);
-  if (status.quarantine().needs_readmission()) return silent >= kLongestAsking;
-  if (status.has_quarantine() || status.has_wait()) return false;
-  if (gives_as_reason(status, kAsksItsSite)) return does_site_work && silent >= kLongestAsking;
-  const bool learns = has_lost_promises(status) || status.site_silence() == wire::SITE_LEARNS;
-  return learns && silent >= kLongestLearning;
+  if (!does_site_work || is_outvoted(status)) return false;
+  if (runtime::is_recovering(status)) return silent >= kLongestLearning;
+  return (status.has_quarantine() || runtime::awaits_confirmation(status)) &&
+         silent >= kLongestAsking;
+}
+
+struct SiteVoters {
+  std::set<ServerId> absent;
+  std::set<ServerId> unadmitted;
+  std::set<ServerId> overdue;
+};
+
+SiteVoters sort_voters(const ClusterConfig& config, const Statuses& voters, SiteId site,
+                       bool does_site_work) {
+  SiteVoters sorted;
+  for (ServerId id{site, 0}; id.server < config.sites[site].servers.size(); ++id.server) {
+    const auto status = voters.find(id);
+    if (status == voters.end()) {
+      sorted.absent.insert(id);
+      continue;
+    }
+    if (runtime::is_unadmitted(status->second)) sorted.unadmitted.insert(id);
+    if (is_overdue(status->second, does_site_work)) sorted.overdue.insert(id);
+  }
+  return sorted;
+}
+
+bool leaves_quorum(const SiteConfig& site, std::size_t missing) {
+  return missing + site.quorums().quorum() <= site.quorums().peers;
 }
 
 // A site with renewed shares may need a new key (protocol/epochs/kept_key.h).
@@ -49,94 +65,161 @@ const char* hint_at_new_keys(const Statuses& voters) {
 
 std::string how_to_readmit(const ClusterConfig& config, const Statuses& voters, SiteId site,
                            const Reach& reach, Readmissions& found) {
-  if (found.is_stopped) return "no other sites can readmit it";
-  if (!reach.able_sites().contains(site) && config.site_faults == 0) {
-    return "no other sites can readmit it, so see \"Replace the cluster\" in docs/recovery.md";
+  const std::string& name = config.sites[site].name;
+  const bool works = reach.able_sites().contains(site);
+  if (!works && config.quorums().quorum() == config.sites.size()) {
+    return "erase nothing, and replace the cluster as docs/recovery.md#the-cluster-has-stopped "
+           "describes";
   }
   if (reach.able_sites().empty()) {
     return "a readmission needs a working quorum of sites, so bring the others back first, or see "
-           "\"Replace the cluster\" in docs/recovery.md";
+           "docs/recovery.md#the-cluster-has-stopped";
+  }
+  if (!works && config.site_faults == 0) {
+    return fmt::format(
+        "site_faults = 0 allows no readmission, so run `steward cluster replace-site --site {} "
+        "--out DIRECTORY`",
+        name);
   }
   found.sites.insert(site);
-  return fmt::format("run `steward cluster readmit --site {}`{}", config.sites[site].name,
+  const bool can_vote =
+      leaves_quorum(config.sites[site], sort_voters(config, voters, site, works).absent.size());
+  return fmt::format("{}run `steward cluster readmit --site {}`{}",
+                     can_vote ? "" : "start a quorum of the site's servers, and ", name,
                      hint_at_new_keys(voters));
 }
 
-bool has_lost_quorum(const ClusterConfig& config, const Statuses& voters, SiteId site) {
-  const auto lost = std::ranges::count_if(voters, [site](const auto& entry) {
-    return entry.first.site == site && has_lost_promises(entry.second);
+// A snapshot needs servers that agree, whereas one data directory has to be trusted. A faulty
+// server can claim the highest sequence number, so the advice keeps a snapshot that is possible.
+std::string how_to_rescue(const epochs::Epoch& epoch, const Statuses& statuses) {
+  const ClusterConfig& config = epoch.config;
+  Statuses holders = without_trusted_nodes(config, statuses);
+  std::erase_if(holders, [&config](const auto& entry) {
+    const auto& [id, status] = entry;
+    const bool began_empty = config.sites[id.site].is_executor(id.server) ||
+                             status.quarantine().reason() == wire::QUARANTINE_EMPTY;
+    return began_empty && status.sequence() == 0;
   });
-  const Quorums quorums = config.sites[site].quorums();
-  return lost + quorums.quorum() > quorums.peers;
+  if (holders.empty()) return "take your last backup";
+  const auto furthest = std::ranges::max_element(
+      holders, {}, [](const auto& entry) { return entry.second.sequence(); });
+  std::set<ServerId> all;
+  std::set<ServerId> newest;
+  for (const auto& [id, status] : holders) {
+    all.insert(id);
+    if (status.sequence() == furthest->second.sequence()) newest.insert(id);
+  }
+  std::string snapshot = "rescue the data with `steward backup --snapshot DIR --allow-stale`";
+  if (include_correct(config, newest)) return snapshot;
+  const std::string copy = fmt::format(
+      "stop server {}, which reports the newest state, rescue its data with `steward backup --data "
+      "DIR`",
+      epoch.member(furthest->first).label());
+  return include_correct(config, all) ? snapshot + ", or " + copy : copy;
 }
 
-bool have_too_many_sites_lost_state(const ClusterConfig& config, const Statuses& voters) {
-  std::uint32_t others = 0;
-  for (SiteId site = 0; site < config.sites.size(); ++site) {
-    if (!has_lost_quorum(config, voters, site)) ++others;
+Problem describe_stop(const epochs::Epoch& epoch, const Statuses& statuses,
+                      const std::set<SiteId>& lost) {
+  std::string names;
+  for (const SiteId site : lost) {
+    names += (names.empty() ? "" : ", ") + epoch.config.sites[site].name;
   }
-  return others < config.quorums().quorum();
+  return make_problem("cluster_stopped", {}, (lost.size() == 1 ? "site " : "sites ") + names,
+                      how_to_rescue(epoch, statuses));
+}
+
+// Under the Steward protocol, the servers of a contradicted site are not in quarantine.
+std::string who_has_lost_state(const epochs::Epoch& epoch, const SiteVoters& servers, SiteId site) {
+  const bool is_contradicted = leaves_quorum(epoch.config.sites[site], servers.unadmitted.size());
+  return is_contradicted ? "its servers" : list_machines(epoch, servers.unadmitted);
+}
+
+void judge_recovery(const epochs::Epoch& epoch, const Statuses& voters, SiteId site,
+                    const Reach& reach, Readmissions& found) {
+  const SiteConfig& one = epoch.config.sites[site];
+  const SiteVoters servers =
+      sort_voters(epoch.config, voters, site, reach.able_sites().contains(site));
+  const auto remedy = [&] {
+    return found.is_stopped ? "no other sites can readmit it"
+                            : how_to_readmit(epoch.config, voters, site, reach, found);
+  };
+  const std::set<ServerId>& unadmitted = servers.unadmitted;
+  if (has_lost_state(epoch.config, voters, site)) {
+    found.problems.push_back(make_problem("site_lost_state",
+                                          {.sites = {site}, .servers = unadmitted}, one.name,
+                                          who_has_lost_state(epoch, servers, site), remedy()));
+  } else if (found.is_stopped) {
+    return;
+  } else if (!unadmitted.empty() &&
+             !leaves_quorum(one, unadmitted.size() + servers.absent.size())) {
+    found.problems.push_back(make_problem(
+        "recovery_blocked", {.sites = {site}, .servers = servers.absent}, one.name,
+        list_machines(epoch, unadmitted), list_machines(epoch, servers.absent), remedy()));
+  } else if (!servers.overdue.empty()) {
+    found.problems.push_back(make_problem("recovery_overdue",
+                                          {.sites = {site}, .servers = servers.overdue}, one.name,
+                                          list_machines(epoch, servers.overdue), remedy()));
+  }
 }
 
 }  // namespace
 
-Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
+bool awaits_founding(const epochs::Epoch& epoch, const Statuses& statuses) {
+  const auto is_unused = [&epoch](const auto& entry) {
+    const auto& [id, status] = entry;
+    const bool is_executor = epoch.config.sites[id.site].is_executor(id.server);
+    return is_executor ? status.sequence() == 0 : status.quarantine().awaits_founding();
+  };
+  return epoch.number == 0 && !without_executors(epoch.config, statuses).empty() &&
+         std::ranges::all_of(statuses, is_unused);
+}
+
+bool has_lost_state(const ClusterConfig& config, const Statuses& voters, SiteId site) {
+  return site_silence(config, voters, site) == wire::SITE_LEARNS ||
+         !leaves_quorum(config.sites[site],
+                        sort_voters(config, voters, site, false).unadmitted.size());
+}
+
+Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& statuses,
                                const Reach& reach) {
-  Readmissions found;
-  found.is_stopped = have_too_many_sites_lost_state(epoch.config, voters);
-  for (SiteId site = 0; site < epoch.config.sites.size(); ++site) {
-    const bool works = reach.able_sites().contains(site);
-    std::set<ServerId> lost;
-    std::set<ServerId> overdue;
-    for (const auto& [id, status] : voters) {
-      if (id.site == site && has_lost_promises(status)) lost.insert(id);
-      if (id.site == site && is_overdue(status, works)) overdue.insert(id);
-    }
-    const std::string& name = epoch.config.sites[site].name;
-    if (has_lost_quorum(epoch.config, voters, site)) {
-      found.problems.push_back(make_problem(
-          "site_lost_state", {.sites = {site}, .servers = lost}, name, list_machines(epoch, lost),
-          how_to_readmit(epoch.config, voters, site, reach, found)));
-    } else if (!overdue.empty() && !found.is_stopped) {
-      found.problems.push_back(make_problem(
-          "recovery_overdue", {.sites = {site}, .servers = overdue}, name,
-          list_machines(epoch, overdue), how_to_readmit(epoch.config, voters, site, reach, found)));
-    }
+  const ClusterConfig& config = epoch.config;
+  const Statuses voters = without_executors(config, statuses);
+  std::set<SiteId> lost;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (has_lost_state(config, voters, site)) lost.insert(site);
   }
-  if (found.is_stopped) found.problems.push_back(make_problem("cluster_stopped", {}, "So"));
+  Readmissions found;
+  found.is_stopped = lost.size() + config.quorums().quorum() > config.sites.size();
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    judge_recovery(epoch, voters, site, reach, found);
+  }
+  for (const auto& [id, status] : voters) {
+    if (!is_outvoted(status)) continue;
+    found.problems.push_back(
+        make_problem("server_outvoted", {.servers = {id}}, epoch.member(id).label()));
+  }
+  if (found.is_stopped) found.problems.push_back(describe_stop(epoch, statuses, lost));
   return found;
 }
 
 std::optional<std::string> why_quarantine_lasts(const epochs::Epoch& epoch, const Statuses& voters,
                                                 SiteId site) {
   std::set<ServerId> held;
-  std::set<SiteId> awaited;
   std::uint32_t others = 0;
   for (const auto& [id, status] : voters) {
     if (id.site != site) continue;
-    if (!status.has_quarantine() || status.epoch() < epoch.number) {
+    if (status.has_quarantine() && status.epoch() >= epoch.number) {
+      held.insert(id);
+    } else {
       ++others;
-      continue;
-    }
-    held.insert(id);
-    for (const SiteId silent : status.wait().sites()) {
-      if (silent < epoch.config.sites.size()) awaited.insert(silent);
     }
   }
   if (held.empty() || others >= epoch.config.sites[site].quorums().quorum()) return std::nullopt;
-  const std::string readmit =
-      "`steward cluster readmit --site " + epoch.config.sites[site].name + "`";
-  if (awaited.empty()) {
-    return fmt::format(
-        "the quarantine of {} has not ended, because the other sites had not answered before the "
-        "change, or state was lost again since: keep all servers of the site running, and run {}",
-        list_machines(epoch, held), readmit);
-  }
   return fmt::format(
-      "the quarantine of {0} has not ended, because site {1} does not answer: start or reconnect "
-      "that site, or run `steward gone --site {1}` if it is lost for good; then run {2} if "
-      "`steward status` still asks for it",
-      list_machines(epoch, held), epoch.config.sites[*awaited.begin()].name, readmit);
+      "the quarantine of {} has not ended, because a change admits only the stores that answer "
+      "while it is made: keep all servers of the site running, and run `steward cluster readmit "
+      "--site {}`",
+      list_machines(epoch, held), epoch.config.sites[site].name);
 }
 
 }  // namespace steward::cli

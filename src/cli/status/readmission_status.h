@@ -1,4 +1,6 @@
-// What `steward status` says about sites and servers that cannot regain their vote by themselves.
+// What `steward status` says about stores that are not admitted: those of a new cluster, and those
+// that cannot regain their votes by themselves. A server's own claim to have lost state is
+// believed, because it can withhold its vote anyway. No line advises erasing a disk.
 #pragma once
 
 #include <optional>
@@ -18,12 +20,18 @@ struct Readmissions {
   bool is_stopped = false;  // So many sites have lost state that the others are no quorum.
 };
 
-// `voters` are the statuses without those of executors.
-Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& voters,
+// Whether nothing in the answers or the chain shows that the cluster has ever run.
+bool awaits_founding(const epochs::Epoch& epoch, const Statuses& statuses);
+
+// Whether the site can vote again only after a readmission. `voters` are the statuses without those
+// of executors.
+bool has_lost_state(const ClusterConfig& config, const Statuses& voters, SiteId site);
+
+Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& statuses,
                                const Reach& reach);
 
 // Returns the cause and the remedy if servers of the site have entered this epoch in quarantine,
-// and too few of their peers run to free them. The answers of other sites may still do so.
+// and too few of their peers run for them to recover.
 std::optional<std::string> why_quarantine_lasts(const epochs::Epoch& epoch, const Statuses& voters,
                                                 SiteId site);
 

@@ -3,9 +3,14 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string>
 #include <utility>
 
+#include "cli/status/reach.h"
+#include "cli/status/readmission_status.h"
 #include "cli/status/server_lists.h"
+#include "server/runtime/counters.h"
+#include "server/runtime/waits.h"
 
 namespace steward::cli {
 namespace {
@@ -22,36 +27,91 @@ std::map<SiteId, std::set<ServerId>> stopped_by_site(const Statuses& statuses) {
   return stopped;
 }
 
+bool has_waited_long(const ClusterConfig& config, const wire::StatusReply& status) {
+  return duration_of(status, runtime::counters::kNotVotingMs) >=
+         runtime::patience_with_waits(config);
+}
+
+bool has_quorum_of_intact_sites(const ClusterConfig& config, const Statuses& voters) {
+  std::uint32_t intact = 0;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (can_confirm(config, voters, site) && !has_lost_state(config, voters, site)) ++intact;
+  }
+  return intact >= config.quorums().quorum();
+}
+
+std::string how_to_end_wait_for_site(const ClusterConfig& config, const Statuses& voters,
+                                     std::set<ServerId> waiting, SiteId awaited) {
+  if (can_confirm(config, voters, awaited)) {
+    return "that site runs, so if the wait lasts, follow the other lines or check the network";
+  }
+  std::string advice = has_lost_state(config, voters, awaited)
+                           ? "that site has lost state, so it cannot confirm others"
+                           : "start or reconnect that site";
+  std::erase_if(waiting, [&](ServerId id) {
+    const wire::StatusReply& status = voters.at(id);
+    return !has_waited_long(config, status) || !runtime::gone_helps_with_sites(config, status);
+  });
+  if (waiting.empty() || !speak_for_site(config, waiting) ||
+      !has_quorum_of_intact_sites(config, voters)) {
+    return advice;
+  }
+  return advice + "; " + runtime::advise_gone("--site " + config.sites[awaited].name);
+}
+
+std::string how_to_end_wait_for_server(const epochs::Epoch& epoch, const Statuses& voters,
+                                       const std::set<ServerId>& waiting, ServerId awaited) {
+  std::string advice = voters.contains(awaited) ? "it has lost state, so it cannot confirm others"
+                                                : "start or reconnect it";
+  const auto is_helped = [&](ServerId id) {
+    return has_waited_long(epoch.config, voters.at(id)) &&
+           runtime::gone_helps_with_servers(epoch.config.sites[id.site], voters.at(id));
+  };
+  if (std::ranges::none_of(waiting, is_helped)) return advice;
+  return advice + "; " + runtime::advise_gone("--server " + epoch.member(awaited).name());
+}
+
 }  // namespace
 
-Problems find_waiting(const epochs::Epoch& epoch, const Statuses& statuses) {
+bool can_confirm(const Statuses& voters, ServerId server) {
+  const auto status = voters.find(server);
+  return status != voters.end() && !runtime::is_unadmitted(status->second);
+}
+
+bool can_confirm(const ClusterConfig& config, const Statuses& voters, SiteId site) {
+  const auto servers = std::ranges::count_if(voters, [site](const auto& entry) {
+    return entry.first.site == site && !runtime::is_unadmitted(entry.second);
+  });
+  return servers >= config.sites[site].quorums().quorum();
+}
+
+Problems find_waiting(const epochs::Epoch& epoch, const Statuses& voters) {
+  const ClusterConfig& config = epoch.config;
   std::map<std::pair<SiteId, SiteId>, std::set<ServerId>> for_site;
   std::map<ServerId, std::set<ServerId>> for_server;
-  for (const auto& [id, status] : statuses) {
-    for (const SiteId site : status.wait().sites()) for_site[{id.site, site}].insert(id);
+  for (const auto& [id, status] : voters) {
+    if (runtime::waits_for_sites(status)) {
+      for (const SiteId site : status.wait().sites()) for_site[{id.site, site}].insert(id);
+    }
+    // A correct PBFT server waits for any quorum, and names nobody.
+    if (config.sites[id.site].quorums().byzantine) continue;
     for (const ServerIndex server : status.wait().servers()) {
-      const auto peer = statuses.find({id.site, server});
-      if (peer == statuses.end() || peer->second.quarantine().needs_readmission()) {
-        for_server[{id.site, server}].insert(id);
-      }
+      if (!can_confirm(voters, {id.site, server})) for_server[{id.site, server}].insert(id);
     }
   }
   Problems problems;
   for (const auto& [sites, servers] : for_site) {
-    if (!speak_for_site(epoch.config, servers)) continue;
-    problems.push_back(make_problem(
-        "site_awaited", {.sites = {sites.second}}, epoch.config.sites[sites.first].name,
-        epoch.config.sites[sites.second].name, epoch.config.sites[sites.second].name));
+    const auto [site, awaited] = sites;
+    if (!speak_for_site(config, servers) || has_lost_state(config, voters, site)) continue;
+    problems.push_back(make_problem("site_awaited", {.sites = {awaited}}, config.sites[site].name,
+                                    config.sites[awaited].name,
+                                    how_to_end_wait_for_site(config, voters, servers, awaited)));
   }
   for (const auto& [id, servers] : for_server) {
-    // A site that tolerates Byzantine servers needs a quorum, and no statement replaces that.
-    if (epoch.config.sites[id.site].quorums().byzantine) continue;
+    if (has_lost_state(config, voters, id.site)) continue;
     problems.push_back(make_problem("server_awaited", {.servers = {id}}, epoch.member(id).label(),
                                     list_witnesses(epoch, servers),
-                                    statuses.contains(id)
-                                        ? "it cannot answer in quarantine; if its original disk is"
-                                        : "start it; if it has never run or is",
-                                    epoch.member(id).name()));
+                                    how_to_end_wait_for_server(epoch, voters, servers, id)));
   }
   return problems;
 }

@@ -7,8 +7,13 @@
 
 namespace steward::cli {
 
-// Waits that only an operator can end early, each with the command that does.
-Problems find_waiting(const epochs::Epoch& epoch, const Statuses& statuses);
+// Whether the server, or a quorum of the site's servers, answers and is admitted. Such a peer can
+// confirm others, so it is not gone. `voters` are the statuses without those of executors.
+bool can_confirm(const Statuses& voters, ServerId server);
+bool can_confirm(const ClusterConfig& config, const Statuses& voters, SiteId site);
+
+// Waits for a confirmation. A line advises `steward gone` once that is the way to end its wait.
+Problems find_waiting(const epochs::Epoch& epoch, const Statuses& voters);
 
 // Sites whose states differ. No line says which side is right.
 Problems find_forks(const ClusterConfig& config, const Statuses& statuses);

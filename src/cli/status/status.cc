@@ -79,7 +79,9 @@ nlohmann::json seconds_or_null(std::optional<Duration> time) {
 
 const char* name_of_reason(wire::QuarantineReason reason) {
   if (reason == wire::QUARANTINE_EMPTY) return "empty";
-  return reason == wire::QUARANTINE_RESTORED ? "restored" : "contradicted";
+  if (reason == wire::QUARANTINE_RESTORED) return "restored";
+  if (reason == wire::QUARANTINE_OUTVOTED) return "outvoted";
+  return reason == wire::QUARANTINE_UNLISTED ? "unlisted" : "contradicted";
 }
 
 void add_recovery(const wire::StatusReply& status, nlohmann::json& out) {

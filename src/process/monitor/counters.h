@@ -119,7 +119,22 @@ inline constexpr metrics::Gauge kQuarantined{{
     "Whether this server is in quarantine, because its store may have lost promises."}};
 inline constexpr metrics::Gauge kNeedsReadmission{{
     "needs_readmission", kBoolean, "",
-    "Whether only a quorum of intact peers, or a new epoch, can end this server's quarantine."}};
+    "Whether this server is in a quarantine that its site cannot end."}};
+inline constexpr metrics::Gauge kAwaitsFounding{{
+    "awaits_founding", kBoolean, "",
+    "Whether this server's store is unused, and no other server has said that its own is not."}};
+inline constexpr metrics::Gauge kLostState{{
+    "lost_state", kBoolean, "",
+    "Whether this server is in quarantine, recovers, or belongs to a contradicted site."}};
+inline constexpr metrics::Gauge kOutvoted{{
+    "outvoted", kBoolean, "",
+    "Whether this server keeps its state from peers that vote on older copies of their disks."}};
+inline constexpr metrics::Gauge kSiteAwaited{{
+    "site_awaited", kBoolean, "",
+    "Whether this server waits for the other site, and `steward gone` could replace that site."}};
+inline constexpr metrics::Gauge kPeerAwaited{{
+    "peer_awaited", kBoolean, "",
+    "Whether this server waits for the peer, and `steward gone` could replace that peer."}};
 inline constexpr metrics::Gauge kCatchingUp{{
     "catching_up", kBoolean, "",
     "Whether this server's site fetches the state of other sites, or executes its backlog."}};

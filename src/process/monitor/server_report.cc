@@ -10,6 +10,7 @@
 #include "process/monitor/counters.h"
 #include "process/monitor/status_counters.h"
 #include "protocol/epochs/peer_labels.h"
+#include "server/runtime/waits.h"
 #include "wire/catch_up.h"
 #include "wire/link_load.h"
 #include "wire/site_silence.h"
@@ -194,6 +195,30 @@ void add_recovery(const StatusReply& status, Samples& samples) {
   samples.add(counters::kBacklogBytes, status.backlog().bytes());
 }
 
+void add_waits(const Epoch& epoch, const StatusReply& status, Samples& samples) {
+  const ClusterConfig& config = epoch.config;
+  const SiteConfig& own = config.sites[status.site()];
+  samples.add_flag(counters::kAwaitsFounding, status.quarantine().awaits_founding());
+  samples.add_flag(counters::kLostState,
+                   runtime::is_unadmitted(status) || status.site_silence() == wire::SITE_LEARNS);
+  samples.add_flag(counters::kOutvoted, status.quarantine().reason() == wire::QUARANTINE_OUTVOTED);
+  const bool can_spare_sites =
+      runtime::waits_for_sites(status) && runtime::gone_helps_with_sites(config, status);
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (site == status.site()) continue;
+    samples.add_flag(counters::kSiteAwaited,
+                     can_spare_sites && std::ranges::count(status.wait().sites(), site) > 0,
+                     {{"peer_site", config.sites[site].name}});
+  }
+  const bool can_spare_peers = runtime::gone_helps_with_servers(own, status);
+  for (ServerIndex peer = 0; peer < own.servers.size(); ++peer) {
+    if (peer == status.server()) continue;
+    samples.add_flag(counters::kPeerAwaited,
+                     can_spare_peers && std::ranges::count(status.wait().servers(), peer) > 0,
+                     peer_labels(epoch.member({status.site(), peer})));
+  }
+}
+
 void add_store_loss(const wire::StoreLoss& loss, Samples& samples) {
   const bool is_incomplete = loss.times() > 0 && !loss.is_repaired();
   samples.add(counters::kFilesRestored, loss.times() - (is_incomplete ? 1 : 0));
@@ -225,6 +250,9 @@ void add_state(const StatusReply& status, Samples& samples) {
 
 std::string why_unable(const ClusterConfig& config, const StatusReply& status) {
   const SiteConfig& site = config.sites[status.site()];
+  if (status.quarantine().awaits_founding()) {
+    return status.silent() + ": " + runtime::advise_founding();
+  }
   if (!status.silent().empty()) return status.silent();
   if (status.transfer().sequence() != 0) return "lags, and fetches the state of other servers";
   if (wire::is_catching_up(status)) return "belongs to a site that catches up";
@@ -272,6 +300,7 @@ Report server_report(const Epoch& epoch, const StatusReply& status, Samples samp
   if (status.has_clock()) add_clock(status.clock(), samples);
   if (!site.is_executor(status.server())) {
     add_ordering(config, status, samples);
+    add_waits(epoch, status, samples);
     add_accusations(epoch, status, samples);
     add_pace(epoch, status, samples);
     for (SiteId other = 0; other < config.sites.size(); ++other) {

@@ -4,6 +4,7 @@
 
 #include "common/features.h"
 #include "process/monitor/exposition.h"
+#include "wire/founding_advice.h"
 
 namespace steward::monitor {
 namespace {
@@ -128,6 +129,40 @@ TEST_F(ServerReport, QuarantineAndTheBacklogAreExported) {
   status_.mutable_quarantine()->set_needs_readmission(true);
   EXPECT_TRUE(exports("\nsteward_quarantined 1\n"));
   EXPECT_TRUE(exports("\nsteward_needs_readmission 1\n"));
+}
+
+TEST_F(ServerReport, AServerIsNotReadyBeforeTheFounding) {
+  become({0, 0}, {{0, 1}, {0, 2}});
+  EXPECT_TRUE(exports("\nsteward_awaits_founding 0\n"));
+  status_.mutable_quarantine()->set_awaits_founding(true);
+  EXPECT_TRUE(exports("\nsteward_awaits_founding 1\n"));
+  EXPECT_TRUE(why_not_ready().ends_with(wire::kFoundingAdvice));
+}
+
+TEST_F(ServerReport, EachKindOfLostStateIsExported) {
+  become({0, 0}, {});
+  EXPECT_TRUE(exports("\nsteward_lost_state 0\n"));
+  status_.set_site_silence(wire::SITE_LEARNS);
+  EXPECT_TRUE(exports("\nsteward_lost_state 1\n"));
+  become({0, 0}, {});
+  status_.mutable_quarantine()->set_reason(wire::QUARANTINE_OUTVOTED);
+  EXPECT_TRUE(exports("\nsteward_lost_state 1\n"));
+  EXPECT_TRUE(exports("\nsteward_outvoted 1\n"));
+}
+
+TEST_F(ServerReport, AWaitIsExportedOnlyIfAStatementCanEndIt) {
+  become({2, 0}, {});
+  status_.set_site_silence(wire::SITE_ASKS);
+  status_.mutable_wait()->add_sites(1);
+  status_.mutable_wait()->add_servers(1);
+  const std::string site = "steward_site_awaited{peer_site=\"b\"} ";
+  const std::string peer = "steward_peer_awaited{" + about({2, 1}) + " ";
+  EXPECT_TRUE(exports(site + "1"));
+  EXPECT_TRUE(exports(peer + "1"));
+  status_.mutable_wait()->add_sites(0);
+  status_.mutable_wait()->add_servers(2);
+  EXPECT_TRUE(exports(site + "0"));
+  EXPECT_TRUE(exports(peer + "0"));
 }
 
 TEST_F(ServerReport, OnlyTrustedNodesCountInTheirSite) {

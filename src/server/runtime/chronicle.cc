@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "server/runtime/waits.h"
 #include "wire/offence.h"
 #include "wire/record_health.h"
 #include "wire/server_label.h"
@@ -12,6 +13,22 @@
 #include "wire/slow_holder.h"
 
 namespace steward::runtime {
+namespace {
+
+// Until its peers have answered, a server cannot tell a lost disk from a new cluster.
+constexpr Duration kTimeForFirstAnswers = 3s;
+
+std::string advise_on_lost_site(const ClusterConfig& config, SiteId site) {
+  const std::string rescue =
+      "erase nothing, and find the original disks, or rescue the data as `steward status` says";
+  if (config.quorums().quorum() == config.sites.size()) return rescue;
+  return fmt::format(
+      "if a quorum of other sites works, run `steward cluster {} --site {}{}`; otherwise {}",
+      config.site_faults == 0 ? "replace-site" : "readmit", config.sites[site].name,
+      config.site_faults == 0 ? " --out DIRECTORY" : "", rescue);
+}
+
+}  // namespace
 
 Chronicle::Chronicle(const ClusterConfig& config, const crypto::KeyDirectory& keys,
                      bool was_in_quarantine)
@@ -19,7 +36,7 @@ Chronicle::Chronicle(const ClusterConfig& config, const crypto::KeyDirectory& ke
   if (was_in_quarantine) last_.back().clear();
 }
 
-std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
+std::vector<std::string> Chronicle::look(const wire::StatusReply& status, Duration not_voting) {
   const std::string silence = wire::to_string(status.site_silence());
   const std::array<std::string, kSubjects> now = {
       local_leader(status),
@@ -30,16 +47,17 @@ std::vector<std::string> Chronicle::look(const wire::StatusReply& status) {
                                         : "this server lags, and fetches the state of others",
       silence.empty() ? "this site votes" : "this site does not vote: it " + silence,
       damage(status),
-      wait(status),
+      wait(status, not_voting),
       fork(status),
       backlog(status),
-      quarantine(status),
+      quarantine(status, not_voting),
   };
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < now.size(); ++i) {
-    if (now[i] != last_[i]) lines.push_back(now[i]);
+    if (now[i].empty() || now[i] == last_[i]) continue;
+    lines.push_back(now[i]);
+    last_[i] = now[i];
   }
-  last_ = now;
   return lines;
 }
 
@@ -85,10 +103,51 @@ std::string Chronicle::damage(const wire::StatusReply& status) {
                      health.repaired_bytes);
 }
 
-std::string Chronicle::wait(const wire::StatusReply& status) {
-  if (!status.has_wait()) return kNoWait;
-  return "this server waits for silent peers, because its disk may have lost state: `steward "
-         "status` names them";
+// The result is empty in the first seconds of a wait, which any start has.
+std::string Chronicle::wait(const wire::StatusReply& status, Duration not_voting) const {
+  const SiteConfig& site = config_.sites[status.site()];
+  if (status.has_quarantine()) return "";
+  if (!awaits_confirmation(status) && !is_recovering(status) &&
+      status.site_silence() == wire::SITE_VOTES) {
+    return kNoWait;
+  }
+  if (not_voting < patience_with_waits(config_)) return "";
+  if (status.site_silence() == wire::SITE_LEARNS) {
+    return "this site runs on older copies of its disks: " +
+           advise_on_lost_site(config_, status.site());
+  }
+  if (is_recovering(status)) return "this server recovers from " + awaited_quorum(status);
+  std::vector<std::string> parts;
+  const auto add = [&parts](const std::string& peer, bool helps, const std::string& option) {
+    parts.push_back(fmt::format("this server waits for {}: start or reconnect it if it is down{}",
+                                peer, helps ? "; " + advise_gone(option) : ""));
+  };
+  for (const ServerIndex index : status.wait().servers()) {
+    const std::string peer = label({status.site(), index});
+    add("server " + peer, gone_helps_with_servers(site, status),
+        "--server " + peer.substr(0, peer.find(' ')));
+  }
+  if (parts.empty() && waits_for_sites(status)) {
+    for (const SiteId other : status.wait().sites()) {
+      const std::string& name = config_.sites[other].name;
+      add("site " + name, gone_helps_with_sites(config_, status), "--site " + name);
+    }
+  }
+  if (parts.empty()) return "this server waits for " + awaited_quorum(status);
+  return fmt::format("{}", fmt::join(parts, ". Also, "));
+}
+
+std::string Chronicle::awaited_quorum(const wire::StatusReply& status) const {
+  std::vector<std::string> unheard;
+  for (const wire::PeerStatus& peer : status.peers()) {
+    const bool votes = !config_.sites[peer.site()].is_executor(peer.server());
+    if (peer.site() != status.site() || !votes || peer.hears()) continue;
+    unheard.push_back(label({peer.site(), peer.server()}));
+  }
+  const std::string awaited = "a quorum of its site that has kept its state";
+  if (unheard.empty()) return awaited + ": if that lasts, follow `steward status`";
+  return fmt::format("{}, and does not hear {}: start what is down, or follow `steward status`",
+                     awaited, fmt::join(unheard, ", "));
 }
 
 std::string Chronicle::fork(const wire::StatusReply& status) const {
@@ -109,15 +168,21 @@ std::string Chronicle::backlog(const wire::StatusReply& status) {
              : "this site catches up: it has the state, and executes its backlog";
 }
 
-std::string Chronicle::quarantine(const wire::StatusReply& status) const {
+std::string Chronicle::quarantine(const wire::StatusReply& status, Duration not_voting) const {
   if (!status.has_quarantine()) return kNoQuarantine;
-  if (!status.quarantine().needs_readmission()) {
-    return "this server stays in quarantine until it knows that its site is new or intact";
+  const wire::Quarantine& held = status.quarantine();
+  if (held.reason() == wire::QUARANTINE_OUTVOTED) {
+    return "this server may hold the only copy of acknowledged writes: before any change, stop it "
+           "and rescue its data with `steward backup --data DIR`; see "
+           "docs/recovery.md#a-server-is-outvoted";
   }
-  return fmt::format(
-      "this server stays in quarantine until a quorum of its site is intact, or until an operator "
-      "runs `steward cluster readmit --site {}`",
-      config_.sites[status.site()].name);
+  if (held.needs_readmission()) {
+    return "this server's site cannot end its quarantine: " +
+           advise_on_lost_site(config_, status.site());
+  }
+  if (not_voting < kTimeForFirstAnswers) return "this server is in quarantine, and asks its peers";
+  if (held.awaits_founding()) return "this server waits for the founding: " + advise_founding();
+  return "this server stays in quarantine until it can recover from " + awaited_quorum(status);
 }
 
 // Where there is a choice. Nothing that each failed attempt would change stands in the text.

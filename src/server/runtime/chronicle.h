@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "common/ids.h"
+#include "common/time.h"
 #include "crypto/key_directory.h"
 #include "steward/cluster_config.h"
 #include "wire/client.pb.h"
@@ -28,7 +29,8 @@ class Chronicle {
             bool was_in_quarantine = false);
 
   // A line for each thing that is not as it was; at first, for what a healthy server would not say.
-  std::vector<std::string> look(const wire::StatusReply& status);
+  // `not_voting` is for how long the server or its site has not voted for its present reason.
+  std::vector<std::string> look(const wire::StatusReply& status, Duration not_voting = {});
   // Returns a warning for each holder that was replaced for being slow since the last call.
   std::vector<std::string> new_replacements(const wire::StatusReply& status);
   // Returns a warning for each server or site against which there is evidence since the last call.
@@ -46,9 +48,10 @@ class Chronicle {
 
   static std::string backlog(const wire::StatusReply& status);
   static std::string damage(const wire::StatusReply& status);
-  static std::string wait(const wire::StatusReply& status);
+  std::string wait(const wire::StatusReply& status, Duration not_voting) const;
+  std::string awaited_quorum(const wire::StatusReply& status) const;
   std::string fork(const wire::StatusReply& status) const;
-  std::string quarantine(const wire::StatusReply& status) const;
+  std::string quarantine(const wire::StatusReply& status, Duration not_voting) const;
   std::string local_leader(const wire::StatusReply& status) const;
   std::string leader_site(const wire::StatusReply& status) const;
 

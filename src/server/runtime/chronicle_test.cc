@@ -1,6 +1,9 @@
 #include "server/runtime/chronicle.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
+
+#include "wire/founding_advice.h"
 
 namespace steward::runtime {
 namespace {
@@ -67,14 +70,74 @@ TEST(Chronicle, SaysWhatAServerLacksAndWhenItHasIt) {
   EXPECT_EQ(chronicle.look(status), (Lines{"this server votes", "this server has the state"}));
 }
 
+ClusterConfig three_paxos_sites() {
+  ClusterConfig config = cluster();
+  config.sites.emplace_back().name = "yonder";
+  config.site_faults = 1;
+  for (SiteConfig& site : config.sites) {
+    site.protocol = LocalProtocol::kPaxos;
+    site.servers.resize(3);
+  }
+  return config;
+}
+
+bool logs(const ClusterConfig& config, const wire::StatusReply& status, Duration not_voting,
+          std::string_view part) {
+  const Lines lines = Chronicle(config, kWithoutKeys).look(status, not_voting);
+  return fmt::format("{}", fmt::join(lines, "\n")).find(part) != std::string::npos;
+}
+
 TEST(Chronicle, TellsTheEndOfAQuarantineInTheNextEpoch) {
-  const ClusterConfig config = cluster();
-  wire::StatusReply status;
-  status.mutable_quarantine()->set_needs_readmission(true);
-  EXPECT_TRUE(
-      Chronicle(config, kWithoutKeys).look(status).back().ends_with("readmit --site here`"));
-  EXPECT_EQ(Chronicle(config, kWithoutKeys, true).look({}).back(),
+  EXPECT_EQ(Chronicle(cluster(), kWithoutKeys, true).look({}).back(),
             "this server is no longer in quarantine");
+}
+
+TEST(Chronicle, GivesTheExitOfEachQuarantine) {
+  ClusterConfig config = three_paxos_sites();
+  wire::StatusReply status;
+  status.add_peers()->set_server(2);
+  wire::Quarantine& held = *status.mutable_quarantine();
+  EXPECT_TRUE(logs(config, status, 60s, "and does not hear 0.2: start what is down"));
+  held.set_awaits_founding(true);
+  EXPECT_FALSE(logs(config, status, 0s, "cluster found")) << "no peer has answered yet";
+  EXPECT_TRUE(logs(config, status, 60s, "`steward cluster found`"));
+  EXPECT_TRUE(logs(config, status, 60s, wire::kFoundingAdvice));
+
+  held.set_awaits_founding(false);
+  held.set_needs_readmission(true);
+  EXPECT_TRUE(logs(config, status, 0s, "`steward cluster readmit --site here`"));
+  held.set_reason(wire::QUARANTINE_OUTVOTED);
+  EXPECT_TRUE(logs(config, status, 0s, "`steward backup --data DIR`"));
+  EXPECT_FALSE(logs(config, status, 0s, "readmit"));
+  held.set_reason(wire::QUARANTINE_EMPTY);
+  config.sites.resize(1);
+  EXPECT_TRUE(logs(config, status, 0s, "erase nothing, and find the original disks"));
+  EXPECT_FALSE(logs(config, status, 0s, "readmit"));
+}
+
+TEST(Chronicle, AdvisesAStatementOnlyAfterAWhileAndWhereItEndsTheWait) {
+  const ClusterConfig config = three_paxos_sites();
+  wire::StatusReply status;
+  status.set_site_silence(wire::SITE_ASKS);
+  status.mutable_wait()->add_sites(2);
+  EXPECT_FALSE(logs(config, status, 1s, "waits for"));
+  EXPECT_TRUE(logs(config, status, 60s, "`steward gone --site yonder`, by which you attest"));
+  status.mutable_wait()->add_sites(1);
+  EXPECT_TRUE(logs(config, status, 60s, "this server waits for site there"));
+  EXPECT_FALSE(logs(config, status, 60s, "steward gone"));
+
+  status.mutable_wait()->add_servers(1);
+  EXPECT_TRUE(logs(config, status, 60s, "`steward gone --server 0.1`, by which you attest"));
+  status.mutable_wait()->add_servers(2);
+  EXPECT_FALSE(logs(config, status, 60s, "steward gone"));
+}
+
+TEST(Chronicle, NamesTheCommandForAContradictedSiteOfTheStewardProtocol) {
+  wire::StatusReply status;
+  status.set_site_silence(wire::SITE_LEARNS);
+  status.mutable_wait()->add_sites(2);
+  EXPECT_TRUE(logs(three_paxos_sites(), status, 60s, "`steward cluster readmit --site here`"));
+  EXPECT_FALSE(logs(three_paxos_sites(), status, 60s, "steward gone"));
 }
 
 TEST(Chronicle, TellsEachPhaseOfACatchUp) {

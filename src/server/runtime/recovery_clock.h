@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 
+#include "common/time.h"
 #include "wire/client.pb.h"
 
 namespace steward::runtime {
@@ -19,6 +20,7 @@ class RecoveryClock {
   void look(const wire::StatusReply& status, Clock::time_point now);
   // Adds the gauges of server/runtime/counters.h, as they were at the last look.
   void fill(wire::StatusReply& status) const;
+  Duration not_voting() const { return std::chrono::milliseconds(ms_since(silent_since_)); }
 
  private:
   enum class Phase { kCaughtUp, kFetching, kExecuting };

@@ -411,8 +411,9 @@ void ServerHost::tell_changes() {
   if (!telemetry_.is_look_due(now)) return;
   wire::StatusReply status = server_->status();
   watch_.remember(status);
-  votes_.look(status, links_->stats(), steady_time());
-  telemetry_.look(std::move(status), now);
+  const net::LinksStats links = links_->stats();
+  votes_.look(status, links, steady_time());
+  telemetry_.look(std::move(status), links, now);
 }
 
 void ServerHost::publish() {

@@ -130,13 +130,17 @@ bool Telemetry::is_look_due(Clock::time_point now) const {
   return now - last_look_ >= kLookInterval;
 }
 
-void Telemetry::look(wire::StatusReply status, Clock::time_point now) {
+void Telemetry::look(wire::StatusReply status, const net::LinksStats& links,
+                     Clock::time_point now) {
   last_look_ = now;
   standstill_.look(status, now);
   recovery_.look(status, now);
   window_.look(status, std::chrono::duration_cast<Duration>(now.time_since_epoch()));
   lasting_->is_in_quarantine = status.has_quarantine();
-  for (const std::string& line : chronicle_.look(status)) log::info("{}", line);
+  add_peers(links, status);
+  for (const std::string& line : chronicle_.look(status, recovery_.not_voting())) {
+    log::info("{}", line);
+  }
   for (const std::string& line : chronicle_.new_replacements(status)) log::warning("{}", line);
   for (const std::string& line : chronicle_.new_evidence(status)) log::warning("{}", line);
   add_earlier_runs(status, now);

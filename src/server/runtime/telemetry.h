@@ -60,7 +60,7 @@ class Telemetry {
 
   // The server's status has to be looked at about once a second.
   bool is_look_due(Clock::time_point now) const;
-  void look(wire::StatusReply status, Clock::time_point now);
+  void look(wire::StatusReply status, const net::LinksStats& links, Clock::time_point now);
   // Adds to a server's status what only its host knows.
   void add_status(wire::StatusReply& reply, const net::LinksStats& links, const Load& load,
                   Clock::time_point now);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 
 #include "cli/status/health.h"
@@ -12,16 +13,25 @@
 namespace steward::cli {
 
 struct ConnectedSites {
-  ConnectedSites() {
-    config.site_faults = 1;
-    for (const char* name : {"a", "b", "c"}) {
-      config.sites.emplace_back().name = name;
-      config.sites.back().servers.resize(4);
+  // Another shape has sites "a", "b" and so on, which tolerate as many faults as they can.
+  explicit ConnectedSites(std::uint32_t sites = 3, LocalProtocol protocol = LocalProtocol::kPbft,
+                          std::uint32_t servers = 4) {
+    config.site_faults = (sites - 1) / 2;
+    for (std::uint32_t number = 0; number < sites; ++number) {
+      SiteConfig& site = config.sites.emplace_back();
+      site.name = std::string(1, static_cast<char>('a' + number));
+      site.protocol = protocol;
+      site.faults = (servers - 1) / (protocol == LocalProtocol::kPbft ? 3 : 2);
+      site.servers.resize(servers);
     }
     wire::StatusReply common;
     common.set_rules(kNewestRules);
     common.set_sequence(7);
     statuses = connected_statuses(config, common);
+  }
+
+  void stop_site(SiteId site) {
+    std::erase_if(statuses, [site](const auto& entry) { return entry.first.site == site; });
   }
 
   Health health() const { return judge(epoch_of(config), statuses); }
