@@ -150,8 +150,8 @@ groups:
           summary: Too few sites of {{ $labels.cluster }} work, so it cannot order writes.
           description: >-
             Run `steward status`. Start the servers that are down, and repair the links between the
-            sites. The cluster then continues by itself, unless status says that it has stopped
-            after a loss or restore of disks. See docs/recovery.md.
+            sites. The cluster then continues by itself, unless status says that servers wait for a
+            peer or have lost state. See docs/recovery.md.
 
       - alert: StewardSiteDown
         expr: steward:site:working == 0
@@ -205,6 +205,109 @@ groups:
             Postpone maintenance in all sites, and bring back the site that is down or cut off. See
             docs/recovery.md#a-site-is-cut-off.
 
+      # --- Waits that no timeout ends
+
+      - record: steward:cluster:unfounded
+        expr: |
+          min by (cluster) (steward_awaits_founding{role!="gateway"}) == 1
+            unless on (cluster) (steward_sequence > 0 or steward_epoch > 0)
+      # The members that have kept their state are no quorum.
+      - record: steward:site:lost
+        expr: |
+          max by (cluster, site) (
+            count by (cluster, site, role) (
+              max by (cluster, site, role, instance) (steward_lost_state{role=~"server|trusted"} == 1)
+            ) > steward:group:members - steward:group:quorum
+          ) unless on (cluster) steward:cluster:unfounded
+      - record: steward:cluster:stopped
+        expr: count by (cluster) (steward:site:lost) > steward:cluster:sites - steward:cluster:quorum
+
+      - alert: StewardAwaitsFounding
+        expr: steward:cluster:unfounded
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: All servers of {{ $labels.cluster }} that answer have unused stores, and serve nothing.
+          description: >-
+            Run `steward cluster found` once all servers of a new cluster run; if this cluster has
+            ever run, find its disks instead. See docs/recovery.md#the-cluster-has-stopped.
+
+      # No statement is advised for a site with a quorum of ready servers, which is only cut off.
+      - alert: StewardSiteAwaited
+        expr: |
+          max by (cluster, site) (label_replace(
+            count by (cluster, site, role, peer_site) (
+              max by (cluster, site, role, instance, peer_site) (
+                steward_site_awaited{role!="gateway"} == 1)
+            ) >= on (cluster, site, role) group_left steward:group:witnesses,
+            "site", "$1", "peer_site", "(.*)"))
+            and on (cluster, site) steward:group:spare < 0
+            unless on (cluster) steward:cluster:stopped
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A restarted site waits for site {{ $labels.site }}, and does not vote.
+          description: >-
+            Start or reconnect the awaited site. To go on without it, run `steward gone --site
+            {{ $labels.site }}`, by which you attest that no waiting server runs on an older copy of
+            its disk. If one does, writes that only the silent site holds are lost. See
+            docs/recovery.md#servers-wait-for-a-site-or-a-server.
+
+      - alert: StewardServerAwaited
+        expr: |
+          max by (cluster, site, peer_name) (
+            count by (cluster, site, role, peer_name) (
+              max by (cluster, site, role, instance, peer_name) (
+                steward_peer_awaited{role!="gateway"} == 1)
+            ) >= on (cluster, site, role) group_left steward:group:witnesses
+          ) * on (cluster, peer_name) group_left (peer_address) steward:cluster:member
+            unless on (cluster) steward:cluster:stopped
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            A restarted server of site {{ $labels.site }} waits for {{ $labels.peer_name }} at
+            {{ $labels.peer_address }}, and does not vote.
+          description: >-
+            Start or reconnect the awaited server. To go on without it, run `steward gone --server
+            {{ $labels.peer_name }}`, by which you attest that no waiting server runs on an older
+            copy of its disk. If one does, writes that only the silent server holds are lost. See
+            docs/recovery.md#servers-wait-for-a-site-or-a-server.
+
+      - alert: StewardSiteLostState
+        expr: steward:site:lost unless on (cluster) steward:cluster:stopped
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Site {{ $labels.site }} has lost state, and cannot regain its vote by itself.
+          description: >-
+            Start all its servers. While a quorum of other sites works, run `steward cluster readmit
+            --site {{ $labels.site }}`. Otherwise follow `steward status`. See
+            docs/recovery.md#a-whole-site-has-lost-its-disks.
+
+      - alert: StewardClusterStopped
+        expr: steward:cluster:stopped
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: So many servers of {{ $labels.cluster }} have lost state that no quorum is left.
+          description: >-
+            Erase nothing, and find the original disks. If they are lost, rescue the data with the
+            command that `steward status` prints, and restore it into a cluster with new keys. See
+            docs/recovery.md#the-cluster-has-stopped.
+
+      - alert: StewardServerOutvoted
+        expr: |
+          steward:process:target and on (cluster, instance) steward_outvoted{role!="gateway"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The server at {{ $labels.instance }}{{ with $labels.name }} ({{ . }}){{ end }}
+            may hold the only copy of acknowledged writes.
+          description: >-
+            Do not erase it. Before any change, stop it and rescue its data with `steward backup
+            --data DIR`. See docs/recovery.md#a-server-is-outvoted.
+
       # --- Single processes
 
       - alert: StewardProcessDown
@@ -231,8 +334,8 @@ groups:
             runs, but is not ready.
           description: >-
             The page http://{{ $labels.instance }}/ready gives the reason. A state transfer ends by
-            itself. For a server in quarantine, `steward status` says whether its site needs a
-            readmission. If /health fails too, check the disk and restart the process.
+            itself. For a server in quarantine or in recovery, `steward status` names the peers that
+            it needs, or the command that admits it. If /health fails too, check the disk and restart the process.
 
       - alert: StewardServerStuck
         expr: |

@@ -99,7 +99,8 @@ class Model:
             "server_unanswered_seconds": 0, "server_repaired_bytes_total": 7,
             "state_files_lost": 0, "state_files_restored_total": 2}
         if role != "executor":
-            values |= {"hears_site_quorum": 1, "standstill_seconds": 0}
+            values |= {"hears_site_quorum": 1, "standstill_seconds": 0, "awaits_founding": 0,
+                       "lost_state": 0, "outvoted": 0}
         if role != "trusted":
             values |= {"state_digest": 2**48 - 1, "stored_bytes": 95, "stored_limit_bytes": 0,
                        "server_damaged_ranges": 0, "clock_seconds": clock(0),

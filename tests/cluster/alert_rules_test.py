@@ -91,6 +91,36 @@ def availability_cases():
         "TargetMislabelled 2.4", "NoServerToSpare c"]
 
 
+def wait_cases():
+    """Only the alerts about waits are listed."""
+    def lost(servers, model=None):
+        return (model or Model()).set(servers, "lost_state", 1).set(servers, "ready", 0)
+
+    def unused(servers):
+        return lost(servers, Model([PBFT], quorum=1)).set(servers, "awaits_founding", 1).set(
+            servers, "sequence", 0).set("0.0 0.1 0.2 0.3 a", "epoch", 0)
+
+    def awaiting(model, servers):
+        return model.set(servers, "site_awaited", 1, peer_site="b")
+
+    site_b = "1.0 1.1 1.2"
+    yield "a new cluster", unused("0.0 0.1 0.2 0.3"), ["AwaitsFounding x"]
+    yield "three empty disks of four", unused("0.0 0.1 0.2"), ["ClusterStopped x"]
+    yield "no disk is left after a change", unused("0.0 0.1 0.2 0.3").set("a", "epoch", 1), [
+        "ClusterStopped x"]
+    yield "one lost disk", lost("0.0"), []
+    yield "a lost site", lost("0.0 0.1"), ["SiteLostState a"]
+    yield "two lost sites", lost("0.0 0.1 2.0 2.1"), ["ClusterStopped x"]
+    yield "a silent site", awaiting(Model().down(site_b), "0.0 0.1"), ["SiteAwaited b"]
+    yield "one server claims to wait", awaiting(Model().down(site_b), "0.0"), []
+    yield "the awaited site runs", awaiting(Model(), "0.0 0.1"), []
+    yield "it has lost state", awaiting(lost(site_b), "0.0 0.1"), ["SiteAwaited b", "SiteLostState b"]
+    yield "no statement helps", awaiting(lost(f"{site_b} 2.0 2.1"), "0.0 0.1"), ["ClusterStopped x"]
+    yield "a silent server", Model().down("1.2").about("1.2", "1.0", "peer_awaited", 1), [
+        "ServerAwaited b"]
+    yield "an outvoted server", lost("1.0").set("1.0", "outvoted", 1), ["ServerOutvoted 1.0"]
+
+
 def change_cases():
     pending = "change_pending"
     yield "a change is pending", Model().set("0.0 0.1", pending, 1), []
@@ -191,12 +221,17 @@ class AlertRules(PromtoolCase):
 
     def test_every_alert_has_a_case_and_is_in_the_manual(self):
         alerts = set(re.findall(r"alert: Steward(\w+)", RULES.read_text()))
-        self.assertEqual({one.split()[0] for _, _, fired in cases() for one in fired}, alerts)
+        self.assertEqual({one.split()[0] for _, _, fired in (*cases(), *wait_cases())
+                          for one in fired}, alerts)
         manual = (SHIPPED.parents[1] / "docs" / "reference" / "alerts.md").read_text()
         self.assertEqual(set(re.findall(r"`Steward(\w+)`", manual)), alerts)
 
     def test_exactly_the_expected_alerts_fire(self):
         self.expect([promtool_case(*case) for case in cases()])
+
+    def test_each_wait_has_its_alert(self):
+        waits = 'alertname=~"Steward(.*Await.*|SiteLostState|ClusterStopped|ServerOutvoted)"'
+        self.expect([promtool_case(*case, among=waits) for case in wait_cases()])
 
     def test_a_byzantine_server_raises_alerts_only_about_itself(self):
         self.expect([promtool_case(f"{liar} says {values}", Model().lie(liar, values), [],

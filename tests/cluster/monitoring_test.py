@@ -57,7 +57,8 @@ class AllKindsOfSites(MonitoredCase):
             # These are empty in a healthy cluster.
             "steward:member:outvoted", "steward:member:accuses", "steward:member:accused",
             "steward:member:saw_slow", "steward:gateway:outvoted", "steward:process:misnamed",
-            "steward:process:outdated"}
+            "steward:process:outdated", "steward:cluster:unfounded", "steward:site:lost",
+            "steward:cluster:stopped"}
         for file in RULES, SHIPPED / "grafana-dashboard.json", (
                 SHIPPED.parents[1] / "docs" / "operations.md"):
             self.assertEqual(set(re.findall(r"steward[_:][\w:]+", file.read_text())) - known, set())
