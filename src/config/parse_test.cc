@@ -208,6 +208,15 @@ TEST(LocalSettings, CompressionIsNoPartOfTheConfiguration) {
   EXPECT_FALSE(config::with_settings(parsed(cluster()), {"compression=false"}).ok());
 }
 
+TEST(OldRecoveryModes, AreReadButNeverWritten) {
+  for (const std::string mode : {"automatic", "strict", "epoch", "epoch-strict"}) {
+    const ClusterConfig config = parsed(cluster("recovery = \"" + mode + "\"\n"));
+    EXPECT_EQ(config.has_opening_batch, mode.starts_with("epoch")) << mode;
+    EXPECT_EQ(to_toml(config), to_toml(parsed(cluster()))) << mode;
+  }
+  EXPECT_TRUE(error_of(cluster("recovery = \"eager\"\n")).starts_with("c.toml:4: key 'recovery'"));
+}
+
 TEST(ParseErrors, UnknownKeysAreNamedWithTheKnownOnes) {
   EXPECT_EQ(error_of(cluster("wobble = 1\n")),
             "c.toml:4: key 'wobble': not known; the keys here are accountability, "

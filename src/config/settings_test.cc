@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <tuple>
 
 namespace steward::config {
 namespace {
@@ -41,22 +40,10 @@ TEST(Settings, ChangeOnlyWhatTheyName) {
   EXPECT_EQ(to_toml(*changed), to_toml(expected));
 }
 
-TEST(Settings, EachRecoveryModeReplacesTheOneBefore) {
-  ClusterConfig config = two_small_sites();
-  for (const auto& [mode, by_epoch, is_strict] : {std::tuple{"epoch-strict", true, true},
-                                                  {"epoch", true, false},
-                                                  {"strict", false, true},
-                                                  {"automatic", false, false}}) {
-    config = with_settings(config, {std::string("recovery=") + mode}).value();
-    config = with_settings(config, {"timeouts.fair=11s"}).value();
-    EXPECT_EQ(config.epoch_recovery, by_epoch) << mode;
-    EXPECT_EQ(config.strict_recovery, is_strict) << mode;
-  }
-}
-
 TEST(Settings, AMistakeIsNamed) {
   for (const auto& [setting, words] : {std::pair{"wide", "KEY=VALUE"},
                                        {"wide=raft", "wide"},
+                                       {"recovery=strict", "recovery"},
                                        {"timeouts.veiw_change=1s", "view_change"},
                                        {"site.north.faults=1", "site.NAME."},
                                        {"site.west.servers=x", "cannot be set"},

@@ -77,6 +77,43 @@ TEST_F(ChainTest, AVoteCountsOnceAndOnlyForWhatItSigned) {
   EXPECT_FALSE(accepts(other_change));
 }
 
+TEST_F(ChainTest, TheVotesCoverEveryTicket) {
+  const wire::EpochLink link = cluster_.link(change_, all_but({}));
+  ASSERT_EQ(link.tickets_size(), 12);
+  std::vector<wire::EpochLink> altered(6, link);
+  altered[0].mutable_tickets(3)->set_token(1);
+  altered[1].mutable_tickets(3)->set_run(1);
+  altered[2].mutable_tickets(3)->set_key(cluster_.new_key());
+  altered[3].mutable_tickets()->RemoveLast();
+  altered[4].clear_tickets();
+  *altered[5].add_tickets() = make_ticket(link.tickets(0).key(), 1, 1);
+  for (wire::EpochLink& one : altered) {
+    EXPECT_FALSE(accepts(one));
+    one.mutable_end()->set_tickets_digest(wire::digest_of(one.tickets()));
+    EXPECT_FALSE(accepts(one));
+  }
+}
+
+TEST(ChainOfVersion9, AnEndKeepsItsSignedBytesAndNobodyCanAddATicket) {
+  ChangingCluster cluster(1, Rules(9));
+  const wire::SignedChange change = cluster.sign(cluster.with_replaced({0, 2}));
+  const wire::EpochLink link = cluster.link(change, cluster.members_around(change));
+  wire::EpochLink with_ticket = link;
+  *with_ticket.add_tickets() = make_ticket(cluster.now().member({0, 0}).key, 1, 1);
+  EXPECT_FALSE(cluster.chain().append(with_ticket));
+  EXPECT_TRUE(cluster.chain().append(link));
+
+  wire::EpochEnd end;
+  end.set_epoch_id("epoch");
+  end.set_change_digest("change");
+  end.mutable_state()->set_position(5);
+  end.mutable_state()->set_digest("state");
+  end.set_rules(7);
+  end.set_tickets_digest(wire::digest_of(link.tickets()));
+  EXPECT_EQ(crypto::sha256(wire::end_statement("cluster", end)).hex(),
+            "7c382f8c3f99f56adc2a27c9951ef074bf6ac5f62725fb7d7291b8763d3252af");
+}
+
 TEST_F(ChainTest, OneOperatorDoesNotCountAsTwo) {
   Draft draft(cluster_.now());
   draft.set_operators_needed(2);
@@ -120,6 +157,19 @@ TEST_F(ChainTest, APartyCatchesUpFromAnAnswerOrAFile) {
   EXPECT_EQ(reader.current().id(), cluster_.now().id());
   EXPECT_EQ(peek_at_config(file).value().sites[2].servers[0].port,
             cluster_.now().member({2, 0}).address.port);
+}
+
+TEST_F(ChainTest, ALargeLinkIsAloneInItsAnswer) {
+  for (const std::size_t padding : {0U, 300U << 10, 0U}) {
+    wire::Configuration next = cluster_.with_replaced({0, 0});
+    next.set_cluster_file(next.cluster_file() + "#" + std::string(padding, 'x') + "\n");
+    ASSERT_TRUE(cluster_.bring_into_force(next));
+  }
+  Chain asker = first_;
+  for (std::uint32_t epoch = 1; epoch <= 3; ++epoch) {
+    EXPECT_TRUE(asker.take(cluster_.chain().answer(asker.request())));
+    EXPECT_EQ(asker.current().number, epoch);
+  }
 }
 
 TEST_F(ChainTest, AFileWithAChangedByteGivesNoOtherEpoch) {

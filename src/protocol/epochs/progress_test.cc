@@ -21,8 +21,9 @@ class ProgressTest : public testing::Test {
     wire::SharedState& state = *reply.add_offers();
     state.set_position(position);
     state.set_digest(crypto::sha256(content).str());
-    const Bytes statement =
-        wire::ready_statement(cluster_.chain().cluster_id(), proposal_.encoded(), state);
+    *reply.mutable_ticket() = make_ticket(key_of(index), 10 + index, 20 + index);
+    const Bytes statement = wire::ready_statement(
+        cluster_.chain().cluster_id(), proposal_.encoded(), state, nullptr, &reply.ticket());
     reply.mutable_readiness()->set_signature(cluster_.signer(key_of(index)).sign(statement));
     replies_[key_of(index)] = reply;
   }
@@ -64,6 +65,30 @@ TEST_F(ProgressTest, AnObstacleIsShortAndCannotControlTheTerminal) {
   const std::string line = waiting().at(0);
   EXPECT_LT(line.size(), 400U);
   EXPECT_EQ(line.find_first_of("\x1b\n"), std::string::npos);
+}
+
+TEST_F(ProgressTest, ASignatureHoldsOnlyWithTheTicketThatItCovers) {
+  EXPECT_EQ(progress().ready.tickets_size(), 4);
+  replies_[key_of(0)].mutable_ticket()->set_token(1);
+  replies_[key_of(1)].mutable_ticket()->set_run(1);
+  replies_[key_of(2)].clear_ticket();
+  EXPECT_EQ(waiting(),
+            (std::vector<std::string>{"0.0 is not ready", "0.1 is not ready", "0.2 is not ready"}));
+}
+
+TEST_F(ProgressTest, ListsTheTicketOfAnAbsentVoterThatAnswersUnderItsOwnKey) {
+  proposal_.absent = {key_of(3)};
+  const std::vector<Member> absent = absent_voters(cluster_.chain(), proposal_);
+  ASSERT_EQ(absent.size(), 1U);
+  EXPECT_EQ(absent[0].key, key_of(3));
+  replies_.erase(key_of(3));
+  EXPECT_EQ(progress().ready.tickets_size(), 3);
+
+  *replies_[key_of(3)].mutable_ticket() = make_ticket(key_of(0), 5, 6);
+  const wire::AllReady ready = progress().ready;
+  EXPECT_EQ(ready.signatures_size(), 3);
+  EXPECT_TRUE(confirms(ready.tickets(), make_ticket(key_of(3), 5, 6)));
+  EXPECT_FALSE(admits(ready.tickets(), make_ticket(key_of(0), 5, 6)));
 }
 
 }  // namespace

@@ -60,31 +60,39 @@ class ChangeStateTest : public ::testing::Test {
     last_step_ = step;
     return take(step, by);
   }
-  bool finish(const Bytes& encoded, std::initializer_list<const char*> ready = {"old", "new"}) {
-    wire::ChangeStep step;
-    const Bytes statement = wire::ready_statement(keys_.cluster_id().view(), encoded, {});
-    for (const char* name : ready) {
-      *step.mutable_finish()->add_signatures() = signed_by(name, statement);
-    }
-    return take(step);
+  wire::Ticket ticket_of(const std::string& name) const {
+    wire::Ticket ticket;
+    ticket.set_key(key_of(name));
+    ticket.set_token(1);
+    ticket.set_run(2);
+    return ticket;
   }
-
-  // The members in `ready` have been told that those in `told` are absent.
   using Names = std::initializer_list<const char*>;
+  wire::ChangeStep finishing(const Bytes& encoded, Names ready,
+                             const wire::Absentees* told = nullptr) const {
+    wire::ChangeStep step;
+    wire::AllReady& all = *step.mutable_finish();
+    for (const char* name : ready) {
+      wire::Ticket* ticket = rules_.has(Feature::kTickets) ? all.add_tickets() : nullptr;
+      if (ticket != nullptr) *ticket = ticket_of(name);
+      *all.add_signatures() = signed_by(
+          name, wire::ready_statement(keys_.cluster_id().view(), encoded, {}, told, ticket));
+    }
+    return step;
+  }
+  bool finish(const Bytes& encoded, Names ready = {"old", "new"}) {
+    return take(finishing(encoded, ready));
+  }
+  // The members in `ready` have been told that those in `told` are absent.
   bool finish_without(Names absent, Names ready, Names told) {
     const auto list = [this](Names names) {
       wire::Absentees keys;
       for (const char* name : names) keys.add_keys(key_of(name));
       return keys;
     };
-    wire::ChangeStep step;
-    *step.mutable_finish()->mutable_absent() = list(absent);
     const wire::Absentees signed_for = list(told);
-    const Bytes statement =
-        wire::ready_statement(keys_.cluster_id().view(), change(1), {}, &signed_for);
-    for (const char* name : ready) {
-      *step.mutable_finish()->add_signatures() = signed_by(name, statement);
-    }
+    wire::ChangeStep step = finishing(change(1), ready, &signed_for);
+    *step.mutable_finish()->mutable_absent() = list(absent);
     return take(step);
   }
   bool marks(const std::string& sender) { return take({}, sender) && outcome_.marks; }
@@ -106,11 +114,61 @@ class ChangeStateTest : public ::testing::Test {
 TEST_F(ChangeStateTest, EndsOnlyWhenEveryMemberIsReadyOrAbsent) {
   ASSERT_TRUE(propose(change(1)));
   EXPECT_FALSE(finish(change(1), {"old"}));
-  EXPECT_FALSE(finish(change(1), {"old", "old"}));
-  EXPECT_FALSE(finish(change(1), {"old", "gateway"}));
+  for (const char* second : {"old", "gateway"}) {
+    wire::ChangeStep step = finishing(change(1), {"old", second});
+    step.mutable_finish()->mutable_tickets()->RemoveLast();
+    EXPECT_FALSE(take(step));
+  }
   EXPECT_EQ(state_.page().ended_at(), 0U);
   EXPECT_TRUE(finish(change(1)));
   EXPECT_EQ(state_.page().ended_at(), sequence_);
+}
+
+TEST_F(ChangeStateTest, KeepsTheTicketsOfReadyAndAbsentVoters) {
+  ASSERT_TRUE(propose(change(1)));
+  wire::ChangeStep step = finishing(change(1), {"old", "new"});
+  *step.mutable_finish()->add_tickets() = ticket_of("away");
+  ASSERT_TRUE(take(step));
+  EXPECT_EQ(wire::digest_of(state_.page().tickets()), wire::digest_of(step.finish().tickets()));
+}
+
+TEST_F(ChangeStateTest, RefusesMissingAlteredForeignAndDoubledTickets) {
+  ASSERT_TRUE(propose(change(1)));
+  std::vector<wire::ChangeStep> steps(7, finishing(change(1), {"old", "new"}));
+  steps[0].mutable_finish()->mutable_tickets()->RemoveLast();
+  steps[1].mutable_finish()->mutable_tickets(0)->set_token(9);
+  steps[2].mutable_finish()->mutable_tickets(0)->set_run(9);
+  *steps[3].mutable_finish()->add_tickets() = ticket_of("gateway");
+  *steps[4].mutable_finish()->add_tickets() = ticket_of("old");
+  for (int twice = 0; twice < 2; ++twice)
+    *steps[5].mutable_finish()->add_tickets() = ticket_of("away");
+  rules_ = Rules(9);
+  steps[6] = finishing(change(1), {"old", "new"});
+  rules_ = Rules::newest();
+  for (std::size_t i = 0; i < steps.size(); ++i) EXPECT_FALSE(take(steps[i])) << i;
+  EXPECT_TRUE(state_.page().tickets().empty());
+}
+
+TEST_F(ChangeStateTest, AnExecutorHasNoTicket) {
+  wire::Change with_executor;
+  ASSERT_TRUE(with_executor.ParseFromString(change(1)));
+  with_executor.mutable_next()->mutable_sites(0)->add_executors(key_of("executor"));
+  const Bytes encoded = with_executor.SerializeAsString();
+  ASSERT_TRUE(propose(encoded));
+  EXPECT_FALSE(finish(encoded, {"old", "new", "executor"}));
+  wire::ChangeStep step = finishing(encoded, {"old", "new"});
+  *step.mutable_finish()->add_signatures() =
+      signed_by("executor", wire::ready_statement(keys_.cluster_id().view(), encoded, {}));
+  EXPECT_TRUE(take(step));
+}
+
+TEST_F(ChangeStateTest, UnderVersion9TicketsAreMalformed) {
+  const wire::ChangeStep with_tickets = finishing(change(1), {"old", "new"});
+  rules_ = Rules(9);
+  ASSERT_TRUE(propose(change(1)));
+  EXPECT_FALSE(take(with_tickets));
+  EXPECT_EQ(outcome_.result.refusal(), "malformed step of a change");
+  EXPECT_TRUE(finish(change(1)));
 }
 
 TEST_F(ChangeStateTest, AWithdrawnChangeDoesNotReturn) {

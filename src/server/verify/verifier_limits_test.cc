@@ -3,8 +3,10 @@
 
 #include "protocol/site/testing/sites.h"
 #include "server/step/output.h"
+#include "server/verify/chain_offer.h"
 #include "server/verify/verifier.h"
 #include "wire/limits.h"
+#include "wire/schema.h"
 
 namespace steward::verify {
 namespace {
@@ -106,6 +108,92 @@ TEST_F(VerifierLimits, AQueryIsNoLargerThanAnUpdate) {
   EXPECT_TRUE(verifier_.from_client(client, message.SerializeAsString(), work).ok());
   message.mutable_query()->mutable_payload()->push_back('q');
   EXPECT_FALSE(verifier_.from_client(client, message.SerializeAsString(), work).ok());
+}
+
+// --- tickets in the largest cluster
+
+constexpr std::size_t kMostVoters = limits::kMaxSites * limits::kMaxServersPerSite;
+
+wire::Tickets most_tickets() {
+  wire::Ticket ticket;
+  ticket.set_key(Bytes(32, 'k'));
+  ticket.set_token(1);
+  ticket.set_run(1);
+  const std::vector tickets(kMostVoters, ticket);
+  return {tickets.begin(), tickets.end()};
+}
+
+google::protobuf::RepeatedPtrField<wire::KeySignature> key_signatures(std::size_t count) {
+  wire::KeySignature signature;
+  signature.set_key(Bytes(32, 'k'));
+  signature.set_signature(Bytes(64, 's'));
+  const std::vector signatures(count, signature);
+  return {signatures.begin(), signatures.end()};
+}
+
+wire::Founding largest_founding() {
+  wire::Founding founding;
+  *founding.mutable_tickets() = most_tickets();
+  for (std::size_t i = 0; i < kMostVoters; ++i) founding.add_signatures(Bytes(64, 's'));
+  return founding;
+}
+
+TEST_F(VerifierLimits, TheLargestFoundingPassesBetweenServers) {
+  wire::Introduction message;
+  *message.mutable_founding() = largest_founding();
+  EXPECT_EQ(refusal(wire::KIND_INTRODUCTION, message.SerializeAsString()), "accepted");
+  message.mutable_founding()->add_signatures(Bytes(limits::kMaxFoundingBytes / 8, 's'));
+  EXPECT_EQ(refusal(wire::KIND_INTRODUCTION, message.SerializeAsString()),
+            "a message too large for its kind");
+}
+
+TEST_F(VerifierLimits, TheLargestFoundingComesFromAnOperatorAndNoOtherClientAsksForATicket) {
+  auto directory = std::make_shared<crypto::KeyDirectory>(*keys_.directory);
+  directory->operators = {keys_.client->public_key()};
+  const Verifier verifier(config_, directory, {0, 0});
+  wire::ClientMessage message;
+  message.mutable_founding_request()->set_id(1);
+  Work work;
+  for (const Bytes& other : {keys_.other_client->public_key(), Bytes(32, 'g')}) {
+    EXPECT_FALSE(verifier.from_client(other, message.SerializeAsString(), work).ok());
+  }
+  *message.mutable_founding_request()->mutable_founding() = largest_founding();
+  const auto asked =
+      verifier.from_client(directory->operators[0], message.SerializeAsString(), work);
+  ASSERT_TRUE(asked.ok());
+  EXPECT_EQ(std::get<FoundingAsked>(**asked).client, directory->operators[0]);
+}
+
+TEST_F(VerifierLimits, TheLargestStepThatFinishesAChangeIsReadable) {
+  wire::ChangeStep step;
+  *step.mutable_finish()->mutable_tickets() = most_tickets();
+  *step.mutable_finish()->mutable_signatures() = key_signatures(kMostVoters);
+  step.mutable_finish()->mutable_state()->set_digest(Bytes(32, 'd'));
+  EXPECT_LE(step.ByteSizeLong(), limits::kMaxChangeBytes);
+  EXPECT_TRUE(wire::is_ours(wire::schema_of<wire::ChangeStep>(), step.SerializeAsString()));
+}
+
+// The change has the greatest size, and replaces half of all members.
+TEST_F(VerifierLimits, TheLargestLinkCanBeOffered) {
+  wire::ClientMessage message;
+  wire::EpochLink& link = *message.mutable_epoch_request()->add_links();
+  *link.mutable_tickets() = most_tickets();
+  *link.mutable_votes() = key_signatures(kMostVoters + kMostVoters / 2);
+  EXPECT_TRUE(wire::is_ours(wire::schema_of<wire::EpochLink>(), link.SerializeAsString()));
+  link.mutable_change()->set_change(Bytes(limits::kMaxChangeBytes, 'c'));
+  EXPECT_LE(message.ByteSizeLong(), kMaxOfferBytes);
+  Work work;
+  EXPECT_TRUE(verifier_.from_client(Bytes(32, 'g'), message.SerializeAsString(), work).ok());
+}
+
+TEST_F(VerifierLimits, AnOfferIsNotMadeOfEmptyTickets) {
+  wire::ClientMessage message;
+  wire::EpochLink& link = *message.mutable_epoch_request()->add_links();
+  for (std::size_t i = 0; i < limits::kMaxGuestFrameBytes; ++i) link.add_tickets();
+  Work work;
+  for (const Bytes& sender : {keys_.client->public_key(), Bytes(32, 'g')}) {
+    EXPECT_FALSE(verifier_.from_client(sender, message.SerializeAsString(), work).ok());
+  }
 }
 
 }  // namespace

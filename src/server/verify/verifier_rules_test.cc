@@ -91,6 +91,8 @@ class EdgeTable : public VerifierTest {
     say(wire::KIND_INTRODUCTION, comparison, false, true);
     comparison.mutable_quarantine_answer()->set_nonce(1);
     say(wire::KIND_INTRODUCTION, comparison, false, true);
+    comparison.mutable_founding()->add_tickets()->set_token(1);
+    say(wire::KIND_INTRODUCTION, comparison, false, true);
     comparison.mutable_digest_answer()->set_sequence(1);
     say(wire::KIND_INTRODUCTION, comparison, false, true);
   }
