@@ -42,4 +42,5 @@ steward_test(ordering
     composed/link_pace_test.cc composed/link_schedule_test.cc
     composed/brake_test.cc proposal_spacing_test.cc composed/spare_events_test.cc
     steward/global_renewals_test.cc lead/fitness_test.cc pace/offer_credit_test.cc
+    recovery/confirmation_test.cc steward/opening_batch_test.cc
   DEPS steward_ordering HEADERS wire JOINED)

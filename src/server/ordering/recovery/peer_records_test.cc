@@ -21,7 +21,7 @@ class PeerRecordsTest : public ::testing::Test {
     return records_.fits(1, hello);
   }
 
-  PeerRecords records_{{true, false}, {}, {}};
+  PeerRecords records_{/*byzantine=*/true, {}, {}};
   PeerRecords::Changes changes_;
 };
 
@@ -44,6 +44,19 @@ TEST_F(PeerRecordsTest, AfterALossOfStateAReachIsUnknownUntilThePeerVotes) {
   EXPECT_TRUE(reach_in(records_.of(1)).covers(kUnknownReach));
   records_.on_vote(1, peer, true, changes_);
   EXPECT_EQ(reach_in(records_.of(1)).sequence, 500U);
+}
+
+TEST_F(PeerRecordsTest, APeerThatVotesWithoutItsHeardStepsIsOutdatedUntilItRecovers) {
+  records_.on_vote(1, life(2, 50), false, changes_);
+  records_.on_vote(1, life(2, 49), false, changes_);  // This vote was overtaken.
+  records_.on_vote(1, life(3, 50), false, changes_);
+  EXPECT_TRUE(records_.outdated_voters().empty());
+  records_.on_vote(1, life(4, 49), false, changes_);
+  EXPECT_EQ(records_.outdated_voters(), std::set<ServerIndex>{1});
+  wire::Life recovered = life(5, 0);
+  recovered.set_since(5);
+  records_.on_hello(1, recovered, {}, false, changes_);
+  EXPECT_TRUE(records_.outdated_voters().empty());
 }
 
 }  // namespace

@@ -61,7 +61,7 @@ constexpr int kStarts[] = {0, 1, 2, 5, 20};
 TEST_P(Copies, LackVotesHoweverOftenTheyAreStarted) {
   for (const int starts : kStarts) {
     Lived site(GetParam());
-    const Readmission::Stored copy = site.disk(site.last);
+    const Disk copy = site.disk(site.last);
     for (int votes = 0; votes < 3; ++votes) site.vote(site.last, site.all_but(site.last));
     site.put_disk(site.last, copy);
     site.start_unheard(starts);
@@ -74,7 +74,7 @@ TEST_P(Copies, LackTheLastStartHoweverOftenTheyAreStarted) {
   for (const int starts : kStarts) {
     Lived site(GetParam());
     site.stop(site.last);
-    const Readmission::Stored copy = site.disk(site.last);
+    const Disk copy = site.disk(site.last);
     site.restart();
     ASSERT_EQ(site.state(site.last), State::kVoting);
     site.put_disk(site.last, copy);
@@ -119,7 +119,7 @@ TEST_P(Copies, AreWhatNoDiskIsTakenForByThoseThatWereAway) {
     site.cut = {{0, site.last}};
     for (int runs = 0; runs < 3; ++runs) {
       site.restart();
-      site.lose_patience(site.last);
+      site.declare_awaited_gone(site.last);
       ASSERT_EQ(site.state(site.last), State::kVoting);
       site.vote(site.last, {1});
     }
@@ -134,7 +134,7 @@ TEST_P(Copies, AreWhatNoDiskIsTakenForByThoseThatWereAway) {
 // Disks as the program left them that knew no lines.
 void age(Site& site) {
   for (ServerIndex server = 0; server < site.peers(); ++server) {
-    Readmission::Stored disk = site.disk(server);
+    Disk disk = site.disk(server);
     disk.own->clear_before();
     disk.own->clear_settled();
     disk.own->mutable_life()->clear_line();
@@ -147,7 +147,7 @@ TEST_P(Copies, OfAnOlderProgramAreToldFromItsIntactDisks) {
   for (const bool intact : {true, false}) {
     for (const int starts : kStarts) {
       Lived site(GetParam());
-      const Readmission::Stored copy = site.disk(site.last);
+      const Disk copy = site.disk(site.last);
       site.restart();
       site.vote(site.last, site.all_but(site.last));
       if (!intact) site.put_disk(site.last, copy);
@@ -157,7 +157,7 @@ TEST_P(Copies, OfAnOlderProgramAreToldFromItsIntactDisks) {
       site.run();
       EXPECT_EQ(site.state_when_asked(), intact ? State::kVoting : State::kLearning) << starts;
       for (const ServerIndex one : site.all_but(site.last)) {
-        site.lose_patience(one);
+        site.declare_awaited_gone(one);
         EXPECT_EQ(site.state(one), State::kVoting);
       }
     }
@@ -178,7 +178,7 @@ TEST_P(Copies, AreWhatNoDiskOfAnOlderProgramIsTakenFor) {
     for (int runs = 0; runs < 2; ++runs) {
       for (const ServerIndex one : some) site.start(one);
       site.run();
-      for (const ServerIndex one : some) site.lose_patience(one);
+      for (const ServerIndex one : some) site.declare_awaited_gone(one);
       for (const ServerIndex one : some) {
         std::set<ServerIndex> others = some;
         others.erase(one);
@@ -212,7 +212,7 @@ class LacksARun : public ::testing::Test {
   static Site recognised(bool byzantine) {
     Site site(4, 1, byzantine);
     site.start_all();
-    const Readmission::Stored copy = site.disk(3);
+    const Disk copy = site.disk(3);
     site.stop(3);
     site.cut = {{1, 3}, {2, 3}};
     site.start(3);
@@ -253,7 +253,7 @@ TEST_F(LacksARun, ThatNeverVotedAndIsNotTalkedOutOfItsMemory) {
 TEST(ACopy, ThatLacksVotesKnowsItHoweverLateItIsTold) {
   Site site(4, 1, false);
   site.start_all();
-  const Readmission::Stored copy = site.disk(3);
+  const Disk copy = site.disk(3);
   site.vote(3, {0});
   site.put_disk(3, copy);
   site.cut = {{0, 3}};
@@ -290,10 +290,10 @@ class OneKnows : public ::testing::Test {
   // Only server 0 has heard of the last run of server 2, which its disk has forgotten.
   OneKnows() {
     site_.stop(2);
-    const Readmission::Stored copy = site_.disk(2);
+    const Disk copy = site_.disk(2);
     site_.cut = {{1, 2}};
     site_.restart();
-    site_.lose_patience(2);
+    site_.declare_awaited_gone(2);
     site_.vote(2, {0});
     site_.put_disk(2, copy);
     site_.cut = {{0, 2}};
@@ -304,19 +304,18 @@ class OneKnows : public ::testing::Test {
 
 TEST_F(OneKnows, AndIsWaitedFor) {
   site_.start(2);
-  site_.run();
-  site_.tick(2);
+  site_.lose_patience(2);
   EXPECT_EQ(site_.state(2), State::kAsking);
   site_.cut.clear();
   site_.tick(2);
   EXPECT_EQ(site_.state(2), State::kLearning);
 }
 
-// It may be gone for good, and the disk intact: nobody can tell. But its word counts also later.
+// An operator has wrongly declared it gone.
 TEST_F(OneKnows, AndIsHeardHoweverLate) {
   for (int runs = 0; runs < 3; ++runs) {
     site_.restart();
-    site_.lose_patience(2);
+    site_.declare_awaited_gone(2);
     ASSERT_EQ(site_.state(2), State::kVoting);
     for (int votes = 0; votes < 5; ++votes) site_.vote(2, {1});
   }
@@ -331,9 +330,9 @@ TEST(OneIsAway, AndACopyIsRecognisedHoweverOftenItIsStarted) {
     Lived site({3, 1, false});
     site.cut = {{1, 2}};
     site.restart();
-    site.lose_patience(2);
+    site.declare_awaited_gone(2);
     site.vote(2, {0});
-    const Readmission::Stored copy = site.disk(2);
+    const Disk copy = site.disk(2);
     for (int votes = 0; votes < 3; ++votes) site.vote(2, {0});
     site.put_disk(2, copy);
     site.start_unheard(starts);
@@ -388,7 +387,7 @@ TEST(NewSite, IsNotBegunAgainByThoseThatForget) {
 TEST(Forgetful, DoNotConfirmEachOther) {
   Site site(5, 2, false);
   site.start_all();
-  const std::map<ServerIndex, Readmission::Stored> copies = {{3, site.disk(3)}, {4, site.disk(4)}};
+  const std::map<ServerIndex, Disk> copies = {{3, site.disk(3)}, {4, site.disk(4)}};
   site.vote(3, {0, 4});
   site.vote(4, {0, 3});
   for (const auto& [server, copy] : copies) site.put_disk(server, copy);
@@ -403,42 +402,12 @@ TEST(Forgetful, DoNotConfirmEachOther) {
   }
 }
 
-// Server 0 was readmitted when server 1 forgot, so server 4, which has not heard of it, is the
-// second.
-TEST(Forgetful, AreCountedAtOneTime) {
-  Site site(5, 2, false);
-  site.start_all();
-  const Readmission::Stored copy = site.disk(4);
-  site.vote(4, {0, 1});
-  site.put_disk(4, copy);
-  site.wipe(0);
-  site.cut = {{1, 4}};
-  site.start(0);
-  site.run();
-  site.tick(0);
-  ASSERT_EQ(site.state(0), State::kLearning);
-  site.start(4);
-  site.run();
-  ASSERT_EQ(site.state(4), State::kAsking);
-  site.cut.insert({0, 4});
-  site.stand(0, 0, 4 * kInterval);
-  ASSERT_EQ(site.state(0), State::kVoting);
-  site.wipe(1);
-  site.start(1);
-  site.run();
-  site.tick(1);
-  ASSERT_EQ(site.state(1), State::kLearning);
-  site.cut.erase({1, 4});
-  site.tick(4);
-  EXPECT_EQ(site.state(4), State::kAsking);
-}
-
 // Servers 2, 3 and 4 were far ahead. What 3 says of itself now says nothing of what it was.
 TEST(Forgetful, AreNoWitnessesOfEachOther) {
   Site site(5, 2, false);
   site.start_all();
   site.stand(2, 0, 10 * kInterval);
-  for (const ServerIndex server : {3U, 4U}) site.wipe(server);
+  for (const ServerIndex server : {3U, 4U}) site.roll_back(server);
   for (const ServerIndex server : {3U, 4U}) site.start(server);
   site.cut = {{2, 4}};
   site.run();

@@ -76,84 +76,62 @@ TEST_F(ByReach, WhoForgetsTwiceIsHeldToTheFirst) {
   EXPECT_EQ(site_.state(3), State::kVoting);
 }
 
-// Servers 0 and 1 have it on record how far server 3 was to go. One of them forgets that, and is
-// back among the others before server 3 forgets it, too: server 0 must not say that there was
-// nothing.
-TEST_F(ByReach, WhoForgotIsNoWitnessOfWhatItNeverHeardAgain) {
-  site_.start_all();
-  site_.cut = {{3, 2}};
-  site_.extend(3, 2, 100);
-  site_.run();
-  ASSERT_TRUE(site_.at(3).granted({2, 100}));
-  site_.cut = {{3, 0}, {3, 2}};
-  site_.wipe(0);
-  site_.start(0);
-  site_.run();
-  site_.tick(0);
-  site_.stand(0, 3, 300);
-  ASSERT_EQ(site_.state(0), State::kVoting);
-  // Two find out for it that it forgot; then it hears only those that do not know how far it went.
+// Of seven servers, 0 to 3 have it on record how far server 6 was to go. Server 0 forgets that, and
+// recovers without hearing from server 6.
+class ForgottenReach : public ::testing::Test {
+ protected:
+  ForgottenReach() {
+    site_.start_all();
+    copy_ = site_.disk(0);
+    site_.cut = {{6, 4}, {6, 5}};
+    site_.extend(6, 2, 100);
+    site_.run();
+    EXPECT_TRUE(site_.at(6).granted({2, 100}));
+    for (int times = 0; times < 5; ++times) site_.vote(0, {1, 2, 3, 4});
+  }
+
+  void recover_server_0(const Disk& disk) {
+    site_.cut = {{6, 0}};
+    site_.put_disk(0, disk);
+    site_.start(0);
+    site_.run();
+    site_.tick(0);
+    site_.stand(0, 3, 300);
+    EXPECT_EQ(site_.lost(0), 1U);
+    EXPECT_EQ(site_.state(0), State::kVoting);
+  }
+  // Server 1 is slow, so a quorum of witnesses has to include server 0.
+  State state_after_server_6_forgets() {
+    site_.cut = {{6, 1}};
+    site_.wipe(6);
+    site_.stand(6, 2, 100);
+    site_.start(6);
+    site_.run();
+    site_.tick(6);
+    return site_.state(6);
+  }
+
+  Site site_{7, 2, true, true};
+  Disk copy_;
+};
+
+TEST_F(ForgottenReach, WhoForgotIsNoWitnessOfWhatItNeverHeardAgain) {
+  recover_server_0({});
+  EXPECT_EQ(state_after_server_6_forgets(), State::kLearning);
   site_.cut = {};
-  site_.wipe(3);
-  site_.stand(3, 0, 0);
-  site_.start(3);
-  while (site_.state(3) != State::kLearning) ASSERT_TRUE(site_.step());
-  site_.cut = {{3, 1}};
-  site_.run();
-  site_.tick(3);
-  EXPECT_EQ(site_.state(3), State::kLearning);
-  site_.cut = {};
-  site_.tick(3);
-  EXPECT_EQ(site_.state(3), State::kLearning);
-  site_.stand(3, 2, 100);
-  EXPECT_EQ(site_.state(3), State::kVoting);
+  site_.tick(6);
+  EXPECT_EQ(site_.state(6), State::kVoting);
 }
 
-// The same where it runs on an old copy of its disk, which knows of less.
-TEST_F(ByReach, WhoIsRestoredIsNoWitnessOfWhatCameAfter) {
-  site_.start_all();
-  const Readmission::Stored before = site_.disk(0);
-  site_.cut = {{3, 2}};
-  site_.extend(3, 2, 100);
-  site_.run();
-  for (int times = 0; times < 5; ++times) site_.vote(0, {1, 2});
-  site_.cut = {{3, 0}, {3, 2}};
-  site_.put_disk(0, before);
-  site_.start(0);
-  site_.run();
-  site_.tick(0);
-  ASSERT_EQ(site_.lost(0), 1U);
-  site_.stand(0, 3, 300);
-  ASSERT_EQ(site_.state(0), State::kVoting);
-  site_.cut = {};
-  site_.wipe(3);
-  site_.start(3);
-  while (site_.state(3) != State::kLearning) ASSERT_TRUE(site_.step());
-  site_.cut = {{3, 1}};
-  site_.run();
-  site_.tick(3);
-  EXPECT_EQ(site_.state(3), State::kLearning);
+TEST_F(ForgottenReach, WhoIsRestoredIsNoWitnessOfWhatCameAfter) {
+  recover_server_0(copy_);
+  EXPECT_EQ(state_after_server_6_forgets(), State::kLearning);
 }
 
-// It is one again when it has heard the other vote.
-TEST_F(ByReach, WhoForgotIsAWitnessOfThoseThatVoteAgain) {
-  site_.start_all();
-  site_.extend(3, 2, 100);
-  site_.run();
-  site_.wipe(0);
-  site_.start(0);
-  site_.run();
-  site_.tick(0);
-  site_.stand(0, 3, 300);
-  ASSERT_EQ(site_.state(0), State::kVoting);
-  site_.vote(3, {0});
-  site_.cut = {{3, 1}};
-  site_.wipe(3);
-  site_.stand(3, 2, 100);
-  site_.start(3);
-  site_.run();
-  site_.tick(3);
-  EXPECT_EQ(site_.state(3), State::kVoting);
+TEST_F(ForgottenReach, WhoForgotIsAWitnessOfThoseThatVoteAgain) {
+  recover_server_0({});
+  site_.vote(6, {0});
+  EXPECT_EQ(state_after_server_6_forgets(), State::kVoting);
 }
 
 }  // namespace

@@ -60,24 +60,22 @@ class Forgetting {
     }
   }
 
-  // Everybody is back, and the site goes on. Some have to do with others that do not know them any
-  // more.
+  // Everybody is back, and the site goes on. An operator ends the wait for those without a disk.
   void heal() {
     site_.cut.clear();
-    site_.patience = kPatience;
     for (ServerIndex server = 0; server < size_.peers; ++server) stop(server);
     for (ServerIndex server = 0; server < size_.peers; ++server) start(server);
     for (int round = 0; round < 20; ++round) {
       tick();
+      for (ServerIndex server = 0; server < size_.peers; ++server)
+        site_.declare_awaited_gone(server);
       for (ServerIndex server = 0; server < size_.peers; ++server) vote(server);
       stable_ += kInterval;
       for (ServerIndex server = 0; server < size_.peers; ++server) stand(server);
       look();
     }
     for (ServerIndex server = 0; server < size_.peers; ++server) {
-      if (!forgotten_by_many(server)) {
-        EXPECT_EQ(site_.state(server), State::kVoting) << "server " << server;
-      }
+      EXPECT_EQ(site_.state(server), State::kVoting) << "server " << server;
     }
   }
 
@@ -89,7 +87,7 @@ class Forgetting {
     std::uint64_t lost = 0;   // when its disk was exchanged, or it was last taken for intact
     bool exchanged = false;   // since it last voted
     bool ever = false;        // exchanged: one that was away may remember what came to nothing
-    std::pair<Readmission::Stored, std::uint64_t> copy;
+    std::pair<Disk, std::uint64_t> copy;
   };
 
   void start(ServerIndex server) {
@@ -112,14 +110,6 @@ class Forgetting {
       if (off && random_() % 2 == 0) site_.cut.insert({server, other});
       if (!off) site_.cut.erase({server, other}), site_.cut.erase({other, server});
     }
-  }
-
-  // One after the other they forgot it, and nobody is left to tell it what it promised.
-  bool forgotten_by_many(ServerIndex server) const {
-    std::uint32_t forgetful = 0;
-    for (const ServerIndex other : site_.all_but(server)) forgetful += site_.lost(other) > 0;
-    if (site_.own(server).fresh()) return forgetful > 0;
-    return size_.by_reach && forgetful > size_.faults;
   }
 
   void lose_disk(ServerIndex server) {
@@ -163,6 +153,7 @@ class Forgetting {
       EXPECT_TRUE(one.ever || !told) << "server " << server << " forgot nothing";
       if (!site_.at(server).voting()) continue;
       EXPECT_TRUE(told || one.known >= one.heard) << "server " << server << " forgot";
+      if (size_.by_reach) site_.extend(server, 0, stable_);
       one.known = one.heard;
       one.lost = site_.lost(server);
       one.exchanged = false;
@@ -173,7 +164,7 @@ class Forgetting {
   std::mt19937_64 random_;
   Site site_;
   std::vector<Server> servers_;
-  Sequence stable_ = 0;
+  Sequence stable_ = kInterval;
 };
 
 constexpr std::uint64_t kSeeds = 300;

@@ -26,7 +26,7 @@ class EveryShape : public ::testing::TestWithParam<Shape> {
   ServerIndex last() const { return GetParam().peers - 1; }
 };
 
-TEST_P(EveryShape, ANewSiteComesUp) {
+TEST_P(EveryShape, AFoundedSiteComesUp) {
   site_.start_all();
   for (ServerIndex one = 0; one < site_.peers(); ++one) EXPECT_EQ(site_.state(one), State::kVoting);
 }
@@ -54,7 +54,7 @@ TEST_P(EveryShape, AnIntactServerVotesWithFOthersDown) {
   site_.stop(last());
   site_.start(last());
   site_.run();
-  site_.lose_patience(last());
+  site_.declare_awaited_gone(last());
   EXPECT_EQ(site_.state(last()), State::kVoting);
 }
 
@@ -91,15 +91,15 @@ TEST_P(EveryShape, AWipedServerKnowsItAndIsReadmittedBeyondItsBounds) {
 
 // It crashed before anybody answered: its disk holds its life by then, and nothing else. Of those
 // that knew the life before, so many have lost the count that is in memory, as may fail.
-TEST_P(EveryShape, AWipedServerThatCrashesWhileItAsksKnowsNoMoreThanBefore) {
+TEST_P(EveryShape, AnOldCopyThatCrashesWhileItAsksKnowsNoMoreThanBefore) {
   site_.start_all();
   std::set<ServerIndex> others;
   for (ServerIndex one = 0; one < last(); ++one) others.insert(one);
-  std::vector<Readmission::Stored> older;
+  std::vector<Disk> older;
   for (ServerIndex one = 0; one < site_.faults(); ++one) older.push_back(site_.disk(one));
   site_.vote(last(), others);
   site_.vote(last(), others);
-  site_.wipe(last());
+  site_.roll_back(last());
   for (ServerIndex one = 0; one < last(); ++one) site_.stop(one);
   site_.start(last());
   site_.run();
@@ -117,13 +117,13 @@ TEST_P(EveryShape, AWipedServerThatCrashesWhileItAsksKnowsNoMoreThanBefore) {
 
 // It was started twice, so its number is higher than the one on record, and is asked before it
 // asks.
-TEST_P(EveryShape, WhatAWipedServerAnswersDoesNotReplaceWhatIsKnownOfIt) {
+TEST_P(EveryShape, WhatAnOldCopyAnswersDoesNotReplaceWhatIsKnownOfIt) {
   site_.start_all();
   std::set<ServerIndex> others;
   for (ServerIndex one = 0; one < last(); ++one) others.insert(one);
   for (int votes = 0; votes < 9; ++votes) site_.vote(last(), others);
   for (ServerIndex one = 0; one < last(); ++one) site_.stop(one);
-  site_.wipe(last());
+  site_.roll_back(last());
   site_.start(last());
   site_.stop(last());
   site_.start(last());
@@ -290,18 +290,13 @@ TEST(Liars, CannotLockACorrectServerOut) {
 TEST(Liars, CannotGetAnAmnesiacServerToVote) {
   Site site(7, 2, true);
   site.start_all();
+  const Disk copy = site.disk(6);
   site.stop(6);
   site.cut = {{4, 6}, {5, 6}};
-  site.wipe(4);
-  site.wipe(5);
   site.start(6);
   site.run();
   ASSERT_EQ(site.state(6), State::kVoting);
-  site.wipe(6);
-  site.put_disk(4, {});
-  site.put_disk(5, {});
-  site.start(4);
-  site.start(5);
+  site.put_disk(6, copy);
   site.cut = {{1, 6}, {2, 6}};  // slow
   site.liars = {0};
   site.lie = [](const wire::Hello& hello) {
@@ -319,7 +314,7 @@ TEST(Liars, CannotGetAnAmnesiacServerToVote) {
 }
 
 TEST(Liars, CannotKeepAnAmnesiacServerOutByBoundsOfTheirOwn) {
-  Site site(4, 1, true);
+  Site site(7, 2, true);
   site.start_all();
   site.wipe(3);
   site.liars = {0};
@@ -341,7 +336,7 @@ TEST(Liars, CannotKeepAnAmnesiacServerOutByBoundsOfTheirOwn) {
 }
 
 TEST(Liars, CostAnAmnesiacServerANumberWithEachRefusal) {
-  Site site(4, 1, true);
+  Site site(7, 2, true);
   site.start_all();
   site.wipe(3);
   site.liars = {0};
@@ -523,50 +518,15 @@ TEST_F(SecondVote, IsNotCastByAServerThatIsNotReadmitted) {
   Site site(3, 1, false);
   site.cut = {{1, 0}, {1, 2}};
   site.start_all();
-  site.cut.clear();
-  for (int i = 0; i < 3; ++i) site.tick(2);
   ASSERT_EQ(site.state(2), State::kVoting);
   site.wipe(2);
-  site.wipe(1);
-  site.start(1);
   site.cut = {{0, 1}, {0, 2}};
   site.start(2);
-  site.run();
+  site.lose_patience(2);
   EXPECT_EQ(site.state(2), State::kAsking);
   const Chosen chosen = play(site.at(2).voting());
   EXPECT_TRUE(chosen.at_zero.has_value());
   EXPECT_FALSE(chosen.at_one.has_value());
-}
-
-// While a server is away as many others may forget it as may fail at once. Of more nobody is left
-// to tell it that it has forgotten, too: then it must not vote, wherever it stands.
-TEST(Forgotten, ByTooManyOthersAServerKeepsSilent) {
-  for (const auto& [forgetful, by_reach] :
-       {std::pair{1U, false}, {2U, false}, {1U, true}, {2U, true}}) {
-    Site site{4, 1, true, by_reach};
-    site.start_all();
-    for (ServerIndex server = 0; server < 4; ++server) site.extend(server, 2, 100);
-    site.run();
-    site.stop(3);
-    for (ServerIndex server = 0; server < forgetful; ++server) {
-      site.wipe(server);
-      site.start(server);
-      site.run();
-      site.tick(server);
-      site.stand(server, 3, 300 * (server + 1));
-      ASSERT_TRUE(site.at(server).voting());
-      for (const ServerIndex other : {0U, 1U, 2U}) {
-        if (other != server) site.vote(other, {server});
-      }
-    }
-    site.wipe(3);
-    site.start(3);
-    site.run();
-    site.tick(3);
-    EXPECT_FALSE(site.at(3).voting());
-    site.stand(3, 4, 900);
-    EXPECT_EQ(site.at(3).voting(), forgetful == 1);
-  }
 }
 
 }  // namespace

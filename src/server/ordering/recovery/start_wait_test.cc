@@ -2,12 +2,15 @@
 
 #include <gtest/gtest.h>
 
+#include "server/step/store_layout.h"
+#include "storage/testing/memory_store.h"
+
 namespace steward::ordering {
 namespace {
 
 constexpr std::uint64_t kWaitNonce = 77;
 
-// A restored server of site 0 under the Steward protocol, whose disk holds votes up to 10.
+// A restarted server of site 0 under the Steward protocol, whose disk holds votes up to 10.
 class StartWaitTest : public ::testing::Test {
  protected:
   static ClusterConfig steward_config() {
@@ -24,10 +27,7 @@ class StartWaitTest : public ::testing::Test {
     return config;
   }
 
-  StartWaitTest() {
-    wait_.open(std::nullopt, false, true);
-    wait_.start({0, 10});
-  }
+  StartWaitTest() { wait_.start({0, 10}); }
 
   static wire::StartAnswer answer(Sequence executed, Sequence vote) {
     wire::StartAnswer answer;
@@ -40,10 +40,18 @@ class StartWaitTest : public ::testing::Test {
     for (ServerIndex server = 1; server < 4; ++server) wait_.on_answer({site, server}, said);
   }
   bool ends_at(Sequence executed, View view = 0) { return wait_.follow({view, executed}); }
+  void wait_long() {
+    for (int round = 0; round < 1000; ++round) wait_.on_timer();
+  }
+  std::optional<wire::StartRecord> stored_record() {
+    EXPECT_TRUE(store_.write(std::exchange(box_.output(), {}).write, true));
+    return step::layout::load(store_).value().start;
+  }
 
+  storage::testing::MemoryStore store_;
   const ClusterConfig config_ = steward_config();
   step::Outbox box_{{0, 0}, 4};
-  StartWait wait_{config_, kWaitNonce, box_};
+  StartWait wait_{config_, kWaitNonce, Confirmation::kNeeded, {}, box_};
 };
 
 TEST_F(StartWaitTest, AServerThatForgotNothingOnlyCatchesUpWhateverOneLiarSays) {
@@ -51,20 +59,73 @@ TEST_F(StartWaitTest, AServerThatForgotNothingOnlyCatchesUpWhateverOneLiarSays) 
   quorum_answers(1, answer(12, 10));
   EXPECT_FALSE(ends_at(12)) << "site 2 has not answered";
   quorum_answers(2, answer(15, 9));
-  EXPECT_EQ(wait_.awaited(), std::nullopt);
+  EXPECT_FALSE(wait_.is_contradicted());
   EXPECT_FALSE(ends_at(14));
   EXPECT_TRUE(ends_at(15));
 }
 
-TEST_F(StartWaitTest, AForgottenVoteCostsTwoWindowsAndAForgottenViewHasToBeEntered) {
-  wire::StartAnswer later = answer(12, 11);
+TEST_F(StartWaitTest, ALaterViewHasToBeEntered) {
+  wire::StartAnswer later = answer(10, 10);
   later.set_view(1);
   quorum_answers(1, later);
   quorum_answers(2, answer(5, 5));
-  EXPECT_EQ(wait_.awaited(), 32U);
-  EXPECT_FALSE(ends_at(31, 1));
-  EXPECT_FALSE(ends_at(32, 0));
-  EXPECT_TRUE(ends_at(32, 1));
+  EXPECT_FALSE(ends_at(10, 0));
+  EXPECT_TRUE(ends_at(10, 1));
+}
+
+TEST_F(StartWaitTest, AForgottenVoteKeepsTheSiteWaitingHoweverFarItCatchesUp) {
+  quorum_answers(1, answer(12, 11));
+  quorum_answers(2, answer(5, 5));
+  EXPECT_TRUE(wait_.is_contradicted());
+  EXPECT_TRUE(wait_.is_outdated(11));
+  EXPECT_FALSE(wait_.is_outdated(12));
+  wait_.declare_gone(1);
+  EXPECT_FALSE(ends_at(1'000'000));
+}
+
+TEST_F(StartWaitTest, OnlyAStatementEndsTheWaitForASilentSite) {
+  quorum_answers(1, answer(10, 10));
+  wait_long();
+  EXPECT_FALSE(ends_at(10));
+  EXPECT_TRUE(wait_.insists_on(2) && wait_.is_silent(2));
+  wait_.declare_gone(2);
+  EXPECT_TRUE(ends_at(10));
+}
+
+TEST_F(StartWaitTest, AStatementDoesNotOverrideACorrectServerThatHasShownALoss) {
+  quorum_answers(1, answer(10, 10));
+  wait_.on_answer({2, 0}, answer(10, 11));
+  EXPECT_TRUE(wait_.is_silent(2)) << "one server may lie";
+  wait_.on_answer({2, 1}, answer(10, 11));
+  wait_long();
+  wait_.declare_gone(2);
+  EXPECT_FALSE(ends_at(10));
+}
+
+TEST_F(StartWaitTest, OnlyAConfirmedRunOrTheOnlySiteDoesNotWait) {
+  const auto waits = [this](const ClusterConfig& config, Confirmation confirmation) {
+    return StartWait(config, kWaitNonce, confirmation, {}, box_).waits();
+  };
+  EXPECT_TRUE(waits(config_, Confirmation::kByRecovery));
+  EXPECT_FALSE(waits(config_, Confirmation::kGiven));
+  ClusterConfig alone = config_;
+  alone.sites.resize(1);
+  EXPECT_FALSE(waits(alone, Confirmation::kNeeded));
+}
+
+// The server learns while it waits, and would then seem to remember the votes that it has lost.
+TEST_F(StartWaitTest, ARestartDuringTheWaitComparesWhatTheDiskHeldAtFirst) {
+  EXPECT_TRUE(box_.output().sync);
+  StartWait again(config_, kWaitNonce + 1, Confirmation::kNeeded, stored_record(), box_);
+  again.start({0, 50});
+  EXPECT_EQ(again.remembered().sequence, 10U);
+
+  wait_.erase_record_if_ended();
+  EXPECT_TRUE(stored_record());
+  for (const SiteId site : {1U, 2U}) quorum_answers(site, answer(10, 10));
+  EXPECT_TRUE(ends_at(10));
+  wait_.erase_record_if_ended();
+  EXPECT_FALSE(stored_record());
 }
 
 TEST_F(StartWaitTest, AnswersToAnEarlierRunDoNotCount) {
@@ -97,8 +158,7 @@ TEST_F(StartWaitTest, ItsOwnSiteReleasesAServerOnlyWhenItHasCaughtUpWithACorrect
 TEST_F(StartWaitTest, AComposedServerLearnsItsStartOnlyFromEnoughPeersThatKnowTheirs) {
   ClusterConfig config = steward_config();
   config.wide = WideProtocol::kPaxos;
-  StartWait wait(config, kWaitNonce, box_);
-  wait.open(std::nullopt, false, true);
+  StartWait wait(config, kWaitNonce, Confirmation::kNeeded, {}, box_);
   wait.start({});
   const auto waits_after = [&wait](ServerIndex peer, std::uint64_t its_start,
                                    std::uint64_t starts) {

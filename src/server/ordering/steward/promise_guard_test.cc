@@ -41,5 +41,15 @@ TEST_F(PromiseGuardTest, TellsAllServersOfAnotherLeaderSiteWhatItAwaits) {
   EXPECT_EQ(take_sent(wire::KIND_INTRODUCTION).at(0).to.size(), 4U);
 }
 
+TEST_F(PromiseGuardTest, AServerThatHasLostStateConfirmsNoSite) {
+  wire::Introduction question;
+  question.mutable_start_question()->set_nonce(5);
+  guard_.on_message({0, 0}, question, now_, {});
+  EXPECT_EQ(take_sent(wire::KIND_INTRODUCTION).size(), 1U);
+  VotingGate gate(epoch_, {}, Confirmation::kByRecovery, start_wait_, box_);
+  PromiseGuard(epoch_, state_, gate, start_wait_, box_).on_message({0, 0}, question, now_, {});
+  EXPECT_TRUE(take_sent(wire::KIND_INTRODUCTION).empty());
+}
+
 }  // namespace
 }  // namespace steward::ordering

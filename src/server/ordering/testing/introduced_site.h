@@ -16,19 +16,28 @@
 namespace steward::ordering {
 
 inline constexpr Sequence kInterval = 8;   // between its checkpoints
-inline constexpr int kPatienceTicks = 10;  // of a server that may do with fewer others
+inline constexpr int kPatienceTicks = 10;  // These make up kPatience.
 inline constexpr Duration kPatience{1'000'000};
 
-// What each has on disk, and who hears whom.
+struct Disk : Readmission::Stored {
+  bool is_admitted = false;
+};
+
+// What each has on disk, and who hears whom. A founding has admitted the disks, and has listed the
+// first runs. A server whose disk is not admitted behaves as if it had just left its quarantine.
 class Site {
  public:
   Site(std::uint32_t peers, std::uint32_t faults, bool byzantine, bool by_reach = false)
-      : quorums_{peers, faults, byzantine}, by_reach_(by_reach), servers_(peers) {}
+      : quorums_{peers, faults, byzantine}, by_reach_(by_reach), servers_(peers) {
+    for (Server& one : servers_) one.disk.is_admitted = true;
+  }
 
   void start(ServerIndex server) {
     Server& one = servers_[server];
-    one.run = std::make_unique<Readmission>(
-        Readmission::Options{server, quorums_, ++nonce_, kInterval, by_reach_, patience}, one.disk);
+    Readmission::Options options{server, quorums_, ++nonce_, kInterval, by_reach_, patience};
+    if (std::exchange(one.is_listed, false)) options.confirmation = Confirmation::kGiven;
+    if (!one.disk.is_admitted) options.confirmation = Confirmation::kByRecovery;
+    one.run = std::make_unique<Readmission>(options, one.disk);
     Readmission::Actions actions;
     one.run->start(actions);
     perform(server, actions);
@@ -38,14 +47,15 @@ class Site {
     run();
   }
   void stop(ServerIndex server) { servers_[server].run = nullptr; }
-  void wipe(ServerIndex server) {
-    stop(server);
-    servers_[server].disk = {};
-  }
-  Readmission::Stored disk(ServerIndex server) const { return servers_[server].disk; }
-  void put_disk(ServerIndex server, Readmission::Stored disk) {
+  void wipe(ServerIndex server) { put_disk(server, {}); }
+  // The server gets a copy from the time of the founding, which nobody declares.
+  void roll_back(ServerIndex server) { put_disk(server, {{}, /*is_admitted=*/true}); }
+  void declare_copy(ServerIndex server) { servers_[server].disk.is_admitted = false; }
+  Disk disk(ServerIndex server) const { return servers_[server].disk; }
+  void put_disk(ServerIndex server, Disk disk) {
     stop(server);
     servers_[server].disk = std::move(disk);
+    servers_[server].is_listed = false;
   }
 
   // Delivers until nothing is under way.
@@ -78,9 +88,18 @@ class Site {
     perform(server, actions);
     run();
   }
-  // Until it makes do with those that answer.
   void lose_patience(ServerIndex server) {
     for (int ticks = 0; ticks < kPatienceTicks; ++ticks) tick(server);
+  }
+  void declare_gone(ServerIndex server, ServerIndex peer) {
+    Readmission::Actions actions;
+    servers_[server].run->declare_gone(peer, actions);
+    perform(server, actions);
+  }
+  // The server asks once more, and an operator declares all for whom it then waits gone.
+  void declare_awaited_gone(ServerIndex server) {
+    tick(server);
+    for (const ServerIndex peer : at(server).awaited_peers()) declare_gone(server, peer);
   }
   // `server` votes, and those that hear it take notice; some of it reaches their disks.
   void vote(ServerIndex server, const std::set<ServerIndex>& to) {
@@ -142,6 +161,7 @@ class Site {
     return others;
   }
   std::uint32_t faults() const { return quorums_.faults; }
+  const Quorums& quorums() const { return quorums_; }
 
   Duration patience = kPatience;
   std::set<std::pair<ServerIndex, ServerIndex>> cut;
@@ -150,7 +170,8 @@ class Site {
 
  private:
   struct Server {
-    Readmission::Stored disk;
+    Disk disk;
+    bool is_listed = true;
     std::unique_ptr<Readmission> run;
     Readmission::Standing standing;
     std::uint64_t lost = 0;
@@ -166,7 +187,7 @@ class Site {
     Server& one = servers_[server];
     one.run->count_step();
     one.disk.own = one.run->own_record();
-    one.disk.blank = false;
+    if (one.run->state() == Readmission::State::kLearning) one.disk.is_admitted = true;
     for (const auto& [peer, life] : one.run->peers().take_dirty()) one.disk.peers[peer] = life;
     one.disk.said = one.run->peers().said();
   }
