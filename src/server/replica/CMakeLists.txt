@@ -11,5 +11,6 @@ steward_library(replica
 steward_test(replica
   SOURCES admission_test.cc epoch/epoch_store_test.cc epoch/question_routes_test.cc
     coming_updates_test.cc heavy_keys_test.cc server_test.cc
-    epoch/quarantine_test.cc upgrade_test.cc
+    epoch/quarantine_test.cc upgrade_test.cc epoch/epoch_exchange_test.cc epoch/founder_test.cc
+    epoch/store_admission_test.cc
   DEPS steward_replica HEADERS wire JOINED)

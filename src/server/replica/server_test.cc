@@ -7,6 +7,7 @@
 
 #include "server/ordering/promises.h"
 #include "server/replica/testing/running_site.h"
+#include "wire/sessions.h"
 
 namespace steward::replica {
 namespace {
@@ -236,7 +237,8 @@ const std::map<int, bool> kIntroductionBinds = {{wire::Introduction::kHello, tru
                                                 {wire::Introduction::kDigestQuestion, false},
                                                 {wire::Introduction::kDigestAnswer, false},
                                                 {wire::Introduction::kQuarantineQuestion, false},
-                                                {wire::Introduction::kQuarantineAnswer, false}};
+                                                {wire::Introduction::kQuarantineAnswer, false},
+                                                {wire::Introduction::kFounding, false}};
 
 using Hierarchy = wire::hierarchy::ServerMessage;
 const std::map<int, bool> kHierarchyBinds = {
@@ -386,7 +388,7 @@ TEST(QuorumReadsOfAServer, AreAnsweredOnlyWhileItMayVote) {
     site.pass(100ms);
     return std::exchange(replies, {});
   };
-  site.start(0);  // It cannot tell an empty store from a lost one until its peers answer.
+  site.start(0);  // It cannot vote until its peers answer.
   EXPECT_EQ(read(false).size(), 1U);
   EXPECT_TRUE(read(true).empty());
   for (ServerIndex server = 1; server < 4; ++server) site.start(server);
@@ -395,6 +397,69 @@ TEST(QuorumReadsOfAServer, AreAnsweredOnlyWhileItMayVote) {
   const auto answered = read(true);
   ASSERT_EQ(answered.size(), 1U);
   EXPECT_TRUE(answered[0].linearizable());
+}
+
+// --- lost disks
+
+class EmptyDisks : public ::testing::TestWithParam<WideProtocol> {
+ protected:
+  EmptyDisks() {
+    site_.start_all();
+    site_.ask(3, 1);
+    site_.pass(1s);
+  }
+  void replace_disks(ServerIndex count) {
+    for (ServerIndex server = 0; server < count; ++server) site_.wipe(server);
+    for (ServerIndex server = 0; server < count; ++server) site_.start(server);
+    site_.pass(60s);
+  }
+  static ClusterConfig config() {
+    ClusterConfig config = one_site(4, LocalProtocol::kPbft);
+    config.wide = GetParam();
+    config.ordering.wide_window = 4;
+    return config;
+  }
+
+  RunningSite site_{config()};
+};
+
+INSTANTIATE_TEST_SUITE_P(Compositions, EmptyDisks,
+                         ::testing::Values(WideProtocol::kPaxos, WideProtocol::kSteward));
+
+TEST_P(EmptyDisks, OneHealsByItself) {
+  replace_disks(1);
+  EXPECT_TRUE(site_.at(0).voting());
+  EXPECT_EQ(site_.at(0).status().updates_executed(), 1U);
+}
+
+TEST_P(EmptyDisks, ThreeStayInQuarantineAndLeaveTheFourthAsItIs) {
+  ASSERT_EQ(site_.at(3).status().updates_executed(), 1U);
+  const crypto::Digest state = site_.at(3).state_digest();
+  replace_disks(3);
+  for (ServerIndex server = 0; server < 3; ++server) {
+    const wire::Quarantine quarantine = site_.at(server).status().quarantine();
+    EXPECT_TRUE(quarantine.needs_readmission() && !quarantine.awaits_founding());
+    EXPECT_FALSE(site_.at(server).voting());
+  }
+  EXPECT_EQ(site_.at(3).state_digest(), state);
+}
+
+TEST_P(EmptyDisks, FourAnswerNothingButThatTheyAwaitAFounding) {
+  replace_disks(4);
+  std::vector<wire::ClientMessage> answers;
+  site_.watch = [&answers](ServerIndex /*server*/, const step::Output& output) {
+    for (const step::ToClient& answer : output.to_clients) answers.push_back(answer.message);
+  };
+  site_.ask(0, 1);
+  wire::ClientMessage message;
+  message.mutable_query()->set_payload("x");
+  site_.send(0, message);
+  site_.pass(1s);
+  EXPECT_TRUE(answers.empty());
+  message.mutable_query()->clear_payload();
+  message.mutable_query()->set_id(wire::kEpochProbeId);
+  site_.send(0, message);
+  EXPECT_TRUE(answers.at(0).query_reply().awaits_founding());
 }
 
 // --- what a server says of its work

@@ -1,5 +1,6 @@
 #include "server/trusted/node.h"
 
+#include "server/replica/testing/founded_store.h"
 #include "server/trusted/testing/node_part_test.h"
 #include "server/verify/verifier.h"
 #include "storage/testing/memory_store.h"
@@ -13,9 +14,10 @@ class NodeTest : public NodePartTest {
   explicit NodeTest(std::uint32_t sites = 1) : NodePartTest(trusted_sites(sites, 1)) {}
 
   void SetUp() override {
-    auto opened = open_node(
-        {epoch_.cluster, epoch_.self, keys_.directory, keys_.shares[0][0], nullptr, epoch_.nonce},
-        store_);
+    replica::Server::Options options{epoch_.cluster,     epoch_.self, keys_.directory,
+                                     keys_.shares[0][0], nullptr,     epoch_.nonce};
+    options.memory = replica::testing::skip_founding(store_);
+    auto opened = open_node(std::move(options), store_);
     ASSERT_TRUE(opened.ok()) << opened.error().message;
     node_ = std::move(*opened);
     perform(node_->start());

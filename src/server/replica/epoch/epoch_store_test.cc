@@ -3,7 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "protocol/epochs/testing/changing_cluster.h"
-#include "server/replica/epoch/start_conditions.h"
+#include "server/replica/epoch/store_admission.h"
+#include "server/replica/testing/founded_store.h"
 #include "server/state/page_keys.h"
 #include "server/step/store_layout.h"
 #include "storage/testing/memory_store.h"
@@ -23,27 +24,18 @@ class EpochStore : public ::testing::Test {
                             execution.SerializeAsString());
     step::layout::put_marker(4, crypto::sha256("snapshot"), 0, batch);
     write(batch);
+    memory_ = *testing::skip_founding(store_);
   }
 
   void write(const storage::WriteBatch& batch) { EXPECT_TRUE(store_.write(batch, true)); }
   void replace(ServerId server) {
     EXPECT_TRUE(cluster_.bring_into_force(cluster_.with_replaced(server)));
   }
-  void become_sure() {
-    storage::WriteBatch batch;
-    step::layout::put_own_life({}, batch);
-    write(batch);
-  }
-  void witness(std::uint32_t number, BytesView change_digest) {
-    storage::WriteBatch batch;
-    put_witnessed(number, change_digest, batch);
-    write(batch);
-  }
-  void witness_last_change() {
-    witness(cluster_.now().number - 1, cluster_.now().link.end().change_digest());
+  Result<epochs::Chain> prepare(const epochs::Chain& known) {
+    return prepare_store(store_, known, self_, /*nonce=*/1, memory_);
   }
   std::uint32_t enter(const epochs::Chain& known) {
-    return enter_newest_epoch(store_, known, self_).value().current().number;
+    return prepare(known).value().current().number;
   }
   step::layout::Stored stored() const { return step::layout::load(store_).value(); }
   std::uint32_t epoch() const { return epoch_of_store(store_, first_).value().current().number; }
@@ -52,6 +44,7 @@ class EpochStore : public ::testing::Test {
   const epochs::Chain first_ = cluster_.chain();
   const Bytes self_ = cluster_.now().member({0, 0}).key;
   storage::testing::MemoryStore store_;
+  ProcessMemory memory_;
 };
 
 TEST_F(EpochStore, StaysAsItIsWithoutAChange) {
@@ -91,110 +84,12 @@ TEST_F(EpochStore, OfARemovedServerKeepsItsData) {
   EXPECT_EQ(stored().records.size(), 1U);
 }
 
-TEST_F(EpochStore, AServerThatHasForgottenStillDoubtsItself) {
-  wire::OwnLife life;
-  life.set_amnesiac(true);
-  storage::WriteBatch batch;
-  step::layout::put_own_life(life, batch);
-  write(batch);
-  replace({0, 1});
-  witness_last_change();
-  EXPECT_EQ(enter(cluster_.chain()), 1U);
-  EXPECT_FALSE(stored().own_life);
-}
-
-TEST_F(EpochStore, StaysInDoubtUntilItHasWitnessedAChangeThatCameIntoForce) {
-  become_sure();
-  witness(0, "a change that was withdrawn");
-  replace({0, 1});
-  EXPECT_EQ(enter(cluster_.chain()), 1U);
-  EXPECT_FALSE(stored().own_life);
-
-  become_sure();
-  replace({0, 1});
-  witness_last_change();
-  EXPECT_EQ(enter(cluster_.chain()), 2U);
-  EXPECT_TRUE(stored().own_life);
-
-  replace({0, 1});  // It misses this one.
-  EXPECT_EQ(enter(cluster_.chain()), 3U);
-  EXPECT_TRUE(stored().own_life);
-}
-
-TEST(FreedStore, CountsAsAWitnessWhileTheVotersStayTheSame) {
-  epochs::ChangingCluster cluster(3);
-  const auto is_sure = [&cluster](bool is_copy) {
-    storage::testing::MemoryStore store;
-    storage::WriteBatch batch;
-    step::layout::put_own_life({}, batch);
-    step::layout::put_quarantine(wire::Quarantine(), batch);
-    EXPECT_TRUE(store.write(batch, true));
-    EXPECT_TRUE(
-        StartConditions(is_copy).enter(store, cluster.chain(), cluster.now().member({0, 0}).key));
-    return !step::layout::load(store).value().is_blank();
-  };
-  epochs::Draft draft(cluster.now());
-  draft.config().epoch_recovery = true;
-  ASSERT_TRUE(cluster.bring_into_force(draft.finish(epochs::ChangingCluster::site_key).value()));
-  EXPECT_TRUE(is_sure(false));
-  EXPECT_FALSE(is_sure(true));
-  ASSERT_TRUE(cluster.bring_into_force(cluster.with_replaced({1, 1})));
-  EXPECT_FALSE(is_sure(false));
-}
-
-TEST_F(EpochStore, ARestoreIsDeclaredUntilAServerHasStarted) {
-  StartConditions conditions(/*is_restored=*/true);
-  Server::Options options;
-  for (const bool is_declared : {true, true, false}) {
-    if (!is_declared) conditions.on_started();
-    ASSERT_TRUE(conditions.enter(store_, first_, self_));
-    conditions.apply_to(options);
-    EXPECT_EQ(options.restored, is_declared);
-  }
-}
-
-TEST_F(EpochStore, ABackupThatEndsItsWaitInAnOldEpochIsInDoubtInTheNewest) {
-  replace({0, 1});
-  witness_last_change();
-  StartConditions conditions(/*is_restored=*/true);
-  ASSERT_TRUE(conditions.enter(store_, cluster_.chain(), self_));
-  conditions.on_started();
-  become_sure();
-  replace({0, 1});
-  ASSERT_TRUE(conditions.enter(store_, cluster_.chain(), self_));
-  EXPECT_FALSE(stored().own_life);
-}
-
-TEST_F(EpochStore, RecoveryIsStrictUntilTheProcessHasEndedItsWait) {
-  ClusterConfig config = first_.current().config;
-  config.strict_recovery = true;
-  const epochs::Chain strict(config, first_.current().keys);
-  StartConditions conditions;
-  const auto is_strict = [&] {
-    EXPECT_TRUE(conditions.enter(store_, strict, self_));
-    Server::Options options;
-    options.config = config;
-    conditions.apply_to(options);
-    return options.config.strict_recovery;
-  };
-  become_sure();
-  EXPECT_TRUE(is_strict());
-  conditions.on_started();
-  storage::WriteBatch batch;
-  step::layout::put_start({}, batch);
-  write(batch);
-  EXPECT_TRUE(is_strict());
-  step::layout::erase_start(batch);
-  write(batch);
-  EXPECT_FALSE(is_strict());
-}
-
 TEST_F(EpochStore, RefusesAnEpochOfAnUnknownVersionAndStaysAsItIs) {
   wire::Configuration next = cluster_.with_replaced({0, 1});
   next.set_cluster_file("# cluster version 1000\n" + next.cluster_file());
   ASSERT_TRUE(cluster_.bring_into_force(next));
   const auto before = store_.pairs;
-  const auto entered = enter_newest_epoch(store_, cluster_.chain(), self_);
+  const auto entered = prepare(cluster_.chain());
   ASSERT_FALSE(entered);
   EXPECT_TRUE(entered.error().message.starts_with("the cluster has version 1000"));
   EXPECT_EQ(store_.pairs, before);
@@ -206,7 +101,7 @@ TEST_F(EpochStore, RefusesAChainFileThatDisagreesWithIt) {
   ASSERT_TRUE(other.append(cluster_.link(change, cluster_.members_around(change), "other")));
   replace({0, 1});
   EXPECT_EQ(enter(cluster_.chain()), 1U);
-  EXPECT_FALSE(enter_newest_epoch(store_, other, self_));
+  EXPECT_FALSE(prepare(other));
 }
 
 }  // namespace

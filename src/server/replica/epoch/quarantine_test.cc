@@ -4,427 +4,322 @@
 
 #include <cstdint>
 #include <initializer_list>
-#include <memory>
 #include <optional>
-#include <set>
-#include <utility>
+#include <vector>
 
-#include "protocol/epochs/testing/changing_cluster.h"
 #include "server/ordering/testing/standing_ordering.h"
-#include "storage/testing/memory_store.h"
+#include "server/replica/testing/admission_part_test.h"
+#include "server/replica/testing/founded_store.h"
 
 namespace steward::replica {
 namespace {
 
-using ordering::StandingOrdering;
+using ordering::Confirmation;
+using Memory = ordering::Ordering::Memory;
 
-// By default, an answer says nothing that could free the server.
 struct Says {
-  bool has_heard = true;
-  bool is_intact = false;
-  bool has_ended = true;
+  bool is_witness = false;
+  bool is_admitted = false;
+  bool is_unused = false;
 };
 
-// The server is 0.0 of five PBFT sites with four servers each. Thus q = 3, Q = 3 and k = 4.
-class QuarantineTest : public ::testing::Test {
+class QuarantineTest : public testing::AdmissionPartTest {
  protected:
-  static constexpr ServerId kSelf{0, 0};
-  static constexpr Says kIntact{.is_intact = true};
-  static constexpr Says kStranger{.has_heard = false, .is_intact = true};
-  static constexpr Says kNeverHeard{.has_heard = false};
-  static constexpr Says kNotEnded{.has_ended = false};
+  static constexpr Says kWitness{.is_witness = true, .is_admitted = true};
+  static constexpr Says kAdmitted{.is_admitted = true};
+  static constexpr Says kUnused{.is_unused = true};
 
-  // A new process starts on the store. Returns whether its ordering is told of a copy.
-  bool start(bool restored = false) {
-    memory_ = std::make_shared<ProcessMemory>();
-    return reopen(restored);
+  Confirmation start(bool is_restored = false) {
+    begin_process(is_restored);
+    return reopen();
   }
-  bool reopen(bool restored = false) {
-    write();
-    const epochs::Epoch& now = cluster_.now();
-    epoch_ = {now.config, kSelf, now.keys, {}, epoch_.nonce + 1};
-    epoch_.cluster.epoch_recovery = has_epoch_recovery_;
-    exchange_.emplace(cluster_.chain(), now.member(kSelf), nullptr, box_);
-    quarantine_.emplace(epoch_, *exchange_, box_);
-    const bool is_copy = quarantine_->open(step::layout::load(store_).value(), restored, memory_);
-    quarantine_->start();
-    quarantine_->on_timer();
-    return is_copy;
+  Confirmation start_as_founded() {
+    memory_ = testing::skip_founding(store_);
+    return reopen();
   }
-  // Only what the server has synced reaches the store.
-  void write() {
-    const step::Output output = std::exchange(box_.output(), {});
-    if (output.sync) (void)store_.write(output.write, true);
+  Confirmation reopen() {
+    prepare();
+    epoch_ = {cluster_.now().config, kSelf, cluster_.now().keys, {}, ++nonce_};
+    quarantine_.emplace(epoch_, exchange_.value(), memory_, box_);
+    const Confirmation confirmation = part().open(stored());
+    part().start();
+    if (holds()) part().on_timer(step::TimerClass::kQuarantine);
+    return confirmation;
   }
-  void leave_trace_of_a_run() {
-    storage::WriteBatch batch;
-    step::layout::put_own_life({}, batch);
-    (void)store_.write(batch, true);
-  }
-  void leave_a_record(Sequence sequence) {
-    storage::WriteBatch batch;
-    step::layout::put_record({.sequence = sequence, .kind = 1, .data = "record"}, batch);
-    (void)store_.write(batch, true);
-  }
-  void begin_next_epoch() {
-    ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({4, 3})));
+  void finish_step(Memory known) {
+    ordering_.known_loss = known;
+    part().finish_step(ordering_);
   }
 
-  void hear(ServerId from, Says says, std::uint64_t nonce_offset = 0) {
-    verify::Introduced in;
-    wire::QuarantineAnswer& answer = *in.body.mutable_quarantine_answer();
+  void hear(ServerId from, const wire::Introduction& body, bool runs = false,
+            bool has_ended = false) {
+    EXPECT_TRUE(part().on_message(from, verify::Introduced{body, {}}, runs ? &ordering_ : nullptr,
+                                  has_ended));
+  }
+  void hear_answer(ServerId from, Says says, std::uint64_t nonce_offset = 0) {
+    wire::Introduction body;
+    wire::QuarantineAnswer& answer = *body.mutable_quarantine_answer();
     answer.set_nonce(epoch_.nonce - nonce_offset);
-    answer.set_has_heard(says.has_heard);
-    answer.set_is_intact(says.is_intact);
-    answer.set_has_ended(says.has_ended);
-    EXPECT_TRUE(quarantine_->on_message(from, in, nullptr, false));
+    answer.set_is_witness(says.is_witness);
+    answer.set_is_admitted(says.is_admitted);
+    answer.set_is_unused(says.is_unused);
+    hear(from, body);
   }
   void hear_peers(std::initializer_list<ServerIndex> servers, Says says) {
-    for (const ServerIndex server : servers) hear({0, server}, says);
+    for (const ServerIndex server : servers) hear_answer({0, server}, says);
   }
-  void hear_sites(std::initializer_list<SiteId> sites, Says says, ServerIndex servers = 3) {
-    for (const SiteId site : sites) {
-      for (ServerIndex server = 0; server < servers; ++server) hear({site, server}, says);
-    }
+  void hear_founding(const wire::Founding& founding) {
+    wire::Introduction body;
+    *body.mutable_founding() = founding;
+    hear({1, 0}, body);
   }
-  void declare_gone(SiteId site, std::uint64_t nonce_offset = 0) {
-    verify::DeclaredGone statement;
-    statement.request.set_site(site);
-    statement.request.add_runs(epoch_.nonce - nonce_offset);
-    quarantine_->declare_gone(statement, ordering_);
+  void hear_operator(const wire::Founding& founding) {
+    verify::FoundingAsked asked{{}, cluster_.client(0)};
+    *asked.request.mutable_founding() = founding;
+    part().on_request(1, asked);
   }
-  wire::QuarantineAnswer answer_to(ServerId from, const ordering::Ordering* running,
-                                   bool has_ended = false) {
-    verify::Introduced in;
-    in.body.mutable_quarantine_question()->set_nonce(99);
-    EXPECT_TRUE(quarantine_->on_message(from, in, running, has_ended));
-    wire::Introduction out;
-    EXPECT_TRUE(out.ParseFromString(box_.output().sends.back().body));
-    EXPECT_EQ(out.quarantine_answer().nonce(), 99U);
-    return out.quarantine_answer();
+  wire::Introduction sent(std::size_t index) {
+    wire::Introduction body;
+    EXPECT_TRUE(body.ParseFromString(box_.output().sends.at(index).body));
+    return body;
+  }
+  wire::QuarantineAnswer own_answer(bool has_ended = false) {
+    wire::Introduction question;
+    question.mutable_quarantine_question()->set_nonce(99);
+    box_.output().sends.clear();
+    hear({0, 1}, question, !holds(), has_ended);
+    EXPECT_EQ(sent(0).quarantine_answer().nonce(), 99U);
+    return sent(0).quarantine_answer();
   }
 
-  bool holds() const { return quarantine_->holds(); }
-  wire::StatusReply status() const {
+  Quarantine& part() { return quarantine_.value(); }
+  bool holds() { return part().holds(); }
+  bool reopens() { return box_.output().then == step::Then::kReopen; }
+  wire::Quarantine status() {
     wire::StatusReply reply;
-    quarantine_->add_status(reply);
-    return reply;
+    part().add_status(reply);
+    return reply.quarantine();
   }
-  std::uint32_t free_from() const { return status().quarantine().free_from(); }
 
-  epochs::ChangingCluster cluster_{5};
-  bool has_epoch_recovery_ = true;
-  storage::testing::MemoryStore store_;
-  std::shared_ptr<ProcessMemory> memory_;
   ordering::EpochConfig epoch_;
-  step::Outbox box_{kSelf, 4};
-  StandingOrdering ordering_;
-  std::optional<EpochExchange> exchange_;
+  ordering::StandingOrdering ordering_;
   std::optional<Quarantine> quarantine_;
 };
 
 // --- entering
 
 TEST_F(QuarantineTest, HoldsAnEmptyStoreAndAsksAllOtherServers) {
-  EXPECT_FALSE(start());
-  EXPECT_EQ(status().quarantine().reason(), wire::QUARANTINE_EMPTY);
-  EXPECT_EQ(box_.output().sends.at(0).to.size(), 19U);
+  start();
+  EXPECT_EQ(status().reason(), wire::QUARANTINE_EMPTY);
+  EXPECT_EQ(status().token(), 0U);
+  EXPECT_EQ(box_.output().sends.at(0).to.size(), 11U);
+  EXPECT_FALSE(part().holds_used_store());
+}
+
+TEST_F(QuarantineTest, HoldsAStoreThatNoHostHasPrepared) {
+  leave_life();
+  start();
+  ASSERT_FALSE(holds());
+  part().open({});
+  EXPECT_TRUE(holds());
 }
 
 TEST_F(QuarantineTest, HoldsAUsedStoreOnlyIfItIsDeclaredACopyAndRemembersThat) {
-  leave_trace_of_a_run();
-  EXPECT_FALSE(start());
-  EXPECT_FALSE(holds());
-  EXPECT_TRUE(start(/*restored=*/true));
-  EXPECT_TRUE(start());
-  EXPECT_EQ(status().quarantine().reason(), wire::QUARANTINE_RESTORED);
-}
-
-TEST_F(QuarantineTest, ForgetsItsRecordWithoutEpochRecovery) {
-  start();
-  has_epoch_recovery_ = false;
+  start_as_founded();
+  leave_life();
   start();
   EXPECT_FALSE(holds());
-  write();
-  EXPECT_FALSE(step::layout::load(store_)->quarantine);
+  start(/*is_restored=*/true);
+  start();
+  EXPECT_EQ(status().reason(), wire::QUARANTINE_RESTORED);
+  EXPECT_TRUE(part().holds_used_store());
 }
 
-TEST_F(QuarantineTest, AContradictedSiteSendsNothingAndOnlyALaterEpochFreesIt) {
-  start();
-  hear_peers({1, 2, 3}, kIntact);
-  leave_trace_of_a_run();
-  ordering_.known_loss = ordering::Ordering::Memory::kServerHasLostState;
-  quarantine_->finish_step(ordering_);
-  ASSERT_FALSE(holds());
-  ordering_.known_loss = ordering::Ordering::Memory::kSiteHasLostState;
-  quarantine_->finish_step(ordering_);
-  EXPECT_TRUE(box_.output().sends.empty());
-  EXPECT_EQ(box_.output().then, step::Then::kReopen);
+TEST_F(QuarantineTest, AfterALossOfItsSiteItSendsNothingAndOnlyANewTicketFreesIt) {
+  for (const Memory loss : {Memory::kSiteHasLostState, Memory::kPeersHaveLostState}) {
+    start_as_founded();
+    cluster_.list(ticket());
+    box_.send(box_.others(), wire::KIND_SHARE, wire::Share());
+    box_.output().to_clients.emplace_back();
+    finish_step(loss);
+    EXPECT_TRUE(box_.output().sends.empty() && box_.output().to_clients.empty() && reopens());
 
-  reopen();
-  hear_peers({1, 2, 3}, kIntact);
-  hear_sites({1, 2, 3, 4}, {.has_heard = false, .has_ended = false});
-  EXPECT_EQ(status().quarantine().reason(), wire::QUARANTINE_CONTRADICTED);
+    reopen();
+    hear_peers({1, 2, 3}, kWitness);
+    EXPECT_FALSE(reopens());
+    EXPECT_TRUE(status().needs_readmission());
+    EXPECT_EQ(status().reason(), loss == Memory::kSiteHasLostState ? wire::QUARANTINE_CONTRADICTED
+                                                                   : wire::QUARANTINE_OUTVOTED);
+    begin_next_epoch();
+    reopen();
+    EXPECT_TRUE(holds()) << "that link has the ticket from before the loss";
+    cluster_.list(ticket());
+    begin_next_epoch();
+    EXPECT_EQ(reopen(), Confirmation::kGiven);
+    EXPECT_FALSE(holds());
+  }
+}
+
+// --- confirmation
+
+TEST_F(QuarantineTest, PeersConfirmARunOnlyForItsProcessAndItsEpoch) {
+  start_as_founded();
+  EXPECT_EQ(start(), Confirmation::kNeeded);
+  finish_step(Memory::kUnconfirmed);
+  EXPECT_EQ(reopen(), Confirmation::kNeeded);
+  finish_step(Memory::kConfirmed);
+  EXPECT_EQ(reopen(), Confirmation::kGiven);
   begin_next_epoch();
-  reopen();
+  EXPECT_EQ(reopen(), Confirmation::kNeeded);
   EXPECT_FALSE(holds());
 }
 
-// --- the site is intact
-
-TEST_F(QuarantineTest, AQuorumOfIntactPeersFreesItForGood) {
+TEST_F(QuarantineTest, ALinkConfirmsTheListedRunInAllLaterEpochsButNoOtherRun) {
   start();
-  hear_peers({1, 2, 2}, kIntact);
-  hear_peers({3}, {});
-  hear_sites({1, 2, 3, 4}, kIntact);
-  EXPECT_TRUE(holds());
-  hear_peers({3}, kIntact);
+  cluster_.list(ticket());
+  begin_next_epoch();
+  EXPECT_EQ(reopen(), Confirmation::kGiven);
+  cluster_.list(epochs::make_ticket(key_, 1, 1));
+  begin_next_epoch();
+  EXPECT_EQ(reopen(), Confirmation::kGiven);
+  EXPECT_EQ(start(), Confirmation::kNeeded);
   EXPECT_FALSE(holds());
+}
+
+// --- leaving it to recover
+
+TEST_F(QuarantineTest, OnlyAQuorumOfWitnessesInItsOwnSiteLetsItRecover) {
   start();
+  hear_peers({1, 2, 2}, kWitness);
+  hear_peers({3}, kAdmitted);
+  for (ServerIndex server = 0; server < 4; ++server) hear_answer({1, server}, kWitness);
+  for (int round = 0; round < 1000; ++round) part().on_timer(step::TimerClass::kQuarantine);
+  EXPECT_FALSE(reopens());
+  hear_peers({3}, kWitness);
+  EXPECT_TRUE(reopens());
+  EXPECT_EQ(reopen(), Confirmation::kByRecovery);
   EXPECT_FALSE(holds());
 }
 
 TEST_F(QuarantineTest, APeerCountsOnlyWithItsLastAnswerToThisRun) {
   start();
-  hear_peers({1, 2}, kIntact);
-  hear({0, 3}, kIntact, /*nonce_offset=*/1);
+  hear_peers({1, 2}, kWitness);
+  hear_answer({0, 3}, kWitness, /*nonce_offset=*/1);
   hear_peers({1}, {});
-  hear_peers({3}, kIntact);
-  EXPECT_TRUE(holds());
+  hear_peers({3}, kWitness);
+  EXPECT_FALSE(reopens());
 }
 
-TEST_F(QuarantineTest, OnePeerFewerSufficesIfTheyHaveNeverHeardFromIt) {
-  start();
-  hear_peers({1}, kStranger);
-  hear_peers({2}, kIntact);
-  hear_peers({3}, kNeverHeard);
-  EXPECT_TRUE(holds());
-  hear_peers({2}, kStranger);
-  EXPECT_FALSE(holds());
-}
-
-TEST_F(QuarantineTest, PeersThatHaveNeverHeardFromItFreeNoCopy) {
-  start(/*restored=*/true);
-  hear_peers({1, 2}, kStranger);
-  EXPECT_TRUE(holds());
-}
-
-TEST_F(QuarantineTest, ACopyWithBatchesDoesNotJoinPeersThatHaveBegunAgain) {
-  leave_a_record(/*sequence=*/1);
-  start(/*restored=*/true);
-  hear_peers({1, 2, 3}, kStranger);
-  EXPECT_TRUE(holds());
-  EXPECT_TRUE(status().quarantine().needs_readmission());
-  hear_peers({1}, kIntact);  // One server may lie.
-  EXPECT_TRUE(holds());
-  hear_peers({2}, kIntact);
-  EXPECT_FALSE(holds());
-}
-
-TEST_F(QuarantineTest, ACopyWithoutBatchesJoinsPeersThatHaveNeverHeardFromIt) {
-  leave_trace_of_a_run();
-  leave_a_record(/*sequence=*/0);  // Every start records its view.
-  start(/*restored=*/true);
-  hear_peers({1, 2, 3}, kStranger);
-  EXPECT_FALSE(holds());
-}
-
-TEST_F(QuarantineTest, PeersThatHaveNeverHeardFromItDoNotSufficeInALaterEpoch) {
-  begin_next_epoch();
-  start();
-  hear_peers({1, 2}, kStranger);
-  EXPECT_TRUE(holds());
-}
-
-// --- the site is new
-
-TEST_F(QuarantineTest, ItsSiteIsNewIfQuorumsOfEnoughSitesHaveNeverHeardFromIt) {
-  start();
-  hear_sites({1, 2, 3}, kNeverHeard);
-  hear_sites({4}, kNeverHeard, 2);
-  EXPECT_TRUE(holds());
-  EXPECT_FALSE(status().quarantine().needs_readmission());
-  EXPECT_EQ(status().wait().sites_size(), 1);
-  hear({4, 2}, kNeverHeard);
-  EXPECT_FALSE(holds());
-}
-
-TEST_F(QuarantineTest, AStoreThatHoldsSomethingOfThisEpochIsNotOfANewSite) {
-  leave_trace_of_a_run();
-  start(/*restored=*/true);
-  hear_sites({1, 2, 3, 4}, kNeverHeard);
-  EXPECT_TRUE(holds());
-}
-
-TEST_F(QuarantineTest, OneByzantineServerCannotMakeItAskForReadmission) {
-  start();
-  hear({1, 0}, {});
-  hear({2, 0}, {});
-  EXPECT_FALSE(status().quarantine().needs_readmission());
-  hear({1, 1}, {});
-  EXPECT_TRUE(status().quarantine().needs_readmission());
-}
-
-TEST_F(QuarantineTest, AQuorumOfSitesSufficesIfAllSilentOnesAreDeclaredGoneToThisRun) {
-  start();
-  hear_sites({1, 2}, kNeverHeard);
-  declare_gone(3);
-  declare_gone(4, /*nonce_offset=*/1);
-  EXPECT_TRUE(holds());
-  declare_gone(4);
-  EXPECT_FALSE(holds());
-  EXPECT_EQ(ordering_.gone, (std::set<SiteId>{3, 4}));
-}
-
-TEST_F(QuarantineTest, NoStatementReplacesAQuorumOfSites) {
-  start();
-  hear_sites({1}, kNeverHeard);
-  for (const SiteId site : {2U, 3U, 4U}) declare_gone(site);
-  EXPECT_TRUE(holds());
-}
-
-TEST_F(QuarantineTest, ASiteThatIsDeclaredGoneStillCountsIfItAnswers) {
-  start();
-  declare_gone(4);
-  hear_sites({4}, {});
-  hear_sites({1, 2, 3}, kNeverHeard);
-  EXPECT_TRUE(holds());
-}
-
-// --- a later epoch has begun
-
-TEST_F(QuarantineTest, TheNextEpochFreesItOnceEnoughSitesHaveNotEndedThisOne) {
-  start();
-  hear_sites({1, 2, 3}, kNotEnded);
-  hear_sites({4}, kNotEnded, 2);
-  EXPECT_EQ(free_from(), 0U);
-  hear({4, 2}, kNotEnded);
-  EXPECT_EQ(free_from(), 1U);
-  start();
-  EXPECT_TRUE(holds());
-  begin_next_epoch();
-  start();
-  EXPECT_FALSE(holds());
-}
-
-TEST_F(QuarantineTest, AnEpochThatMayBeOlderThanTheStoreDoesNotFreeIt) {
-  start();
-  hear_sites({1, 2, 3}, kNotEnded);
-  hear_sites({4}, {});
-  begin_next_epoch();
-  reopen();
-  EXPECT_TRUE(holds());
-}
-
-TEST_F(QuarantineTest, ARestoreCountsOnceForEachProcess) {
-  start(/*restored=*/true);
-  hear_sites({1, 2, 3, 4}, kNotEnded);
-  write();
-  const auto copy = store_.pairs;
-  begin_next_epoch();
-  reopen(/*restored=*/true);
-  EXPECT_FALSE(holds());
-
-  write();
-  store_.pairs = copy;
-  start(/*restored=*/true);
-  EXPECT_TRUE(holds());
-  EXPECT_EQ(free_from(), 0U);
-}
-
-// --- answering
-
-TEST_F(QuarantineTest, BeforeItsStartOnlyABlankStoreKnowsThatItHasHeardNothing) {
-  for (const bool is_blank : {true, false}) {
-    if (!is_blank) leave_trace_of_a_run();
+TEST_F(QuarantineTest, TheStoreIsAdmittedOnlyWhenItsRecoveryHasBegun) {
+  for (const bool has_begun : {false, true}) {
     start();
-    const wire::QuarantineAnswer answer = answer_to({1, 0}, nullptr);
-    EXPECT_EQ(answer.has_heard(), !is_blank);
-    EXPECT_FALSE(answer.has_ended()) << "a store in quarantine counts among the faulty ones";
-    EXPECT_FALSE(answer.is_intact());
+    hear_peers({1, 2, 3}, kWitness);
+    reopen();
+    finish_step(has_begun ? Memory::kServerHasLostState : Memory::kUnconfirmed);
+    EXPECT_FALSE(own_answer().is_admitted());
+    start();
+    EXPECT_EQ(holds(), !has_begun);
   }
 }
 
-TEST_F(QuarantineTest, ARunningServerAnswersWhatItsOrderingKnows) {
-  leave_trace_of_a_run();
+TEST_F(QuarantineTest, WitnessesOfOneEpochDoNotCountInTheNext) {
   start();
-  ordering_.heard = {{1, 0}};
-  EXPECT_TRUE(answer_to({1, 0}, &ordering_).has_heard());
-  EXPECT_FALSE(answer_to({2, 0}, &ordering_).has_heard());
-  EXPECT_FALSE(answer_to({1, 0}, &ordering_).has_ended());
-  EXPECT_TRUE(answer_to({1, 0}, &ordering_, /*has_ended=*/true).has_ended());
-  EXPECT_TRUE(answer_to({0, 1}, &ordering_).is_intact());
-  ordering_.known_loss = ordering::Ordering::Memory::kServerHasLostState;
-  EXPECT_FALSE(answer_to({0, 1}, &ordering_).is_intact());
-}
-
-// --- complete copies
-
-class AttestedCopy : public QuarantineTest {
- protected:
-  void restore_used_store() {
-    wire::OwnLife own;
-    own.mutable_life()->set_incarnation(1);
-    storage::WriteBatch batch;
-    step::layout::put_own_life(own, batch);
-    (void)store_.write(batch, true);
-    start(true);
-  }
-  void attest(const Bytes& client, std::uint64_t nonce_offset = 0) {
-    auto keys = std::make_shared<crypto::KeyDirectory>(*epoch_.keys);
-    keys->operators_needed = 2;
-    keys->rules = rules_;
-    epoch_.keys = keys;
-    verify::CopiesAttested statement{{}, client};
-    statement.request.add_runs(epoch_.nonce - nonce_offset);
-    quarantine_->attest(statement);
-  }
-  bool stays_despite_both() {
-    attest("alice");
-    attest("bob");
-    return holds();
-  }
-
-  std::uint32_t rules_ = kNewestRules;
-};
-
-TEST_F(AttestedCopy, NeedsTheRequiredOperatorsInThisRun) {
-  restore_used_store();
-  attest("bob");
-  start();
-  attest("bob", 1);
-  attest("alice");
-  attest("alice");
-  EXPECT_EQ(status().quarantine().attestations(), 1U);
-  attest("bob");
-  EXPECT_FALSE(holds());
-  EXPECT_FALSE(answer_to({0, 1}, &ordering_).is_intact()) << "it has not voted yet";
-  start();
-  EXPECT_FALSE(holds());
-  start(true);
+  hear_peers({1, 2, 3}, kWitness);
+  begin_next_epoch();
+  reopen();
   EXPECT_TRUE(holds());
 }
 
-TEST_F(AttestedCopy, IsNeitherEmptyNorFromAnEarlierEpochNorContradicted) {
-  start(true);
-  EXPECT_TRUE(stays_despite_both());
-  leave_trace_of_a_run();
-  start(true);
-  EXPECT_TRUE(stays_despite_both());
-  restore_used_store();
-  EXPECT_FALSE(stays_despite_both());
-  ordering_.known_loss = ordering::Ordering::Memory::kSiteHasLostState;
-  quarantine_->finish_step(ordering_);
-  reopen();
-  EXPECT_TRUE(stays_despite_both());
-  start(true);
-  EXPECT_TRUE(stays_despite_both()) << "a copy of it is no better";
+// --- the founding
+
+TEST_F(QuarantineTest, AFoundingAdmitsTheStoreAndConfirmsOnlyTheListedRun) {
+  for (const bool restarts : {false, true}) {
+    store_.pairs.clear();
+    start();
+    const wire::Founding list = proposed_founding();
+    hear_operator(list);
+    EXPECT_FALSE(reopens());
+    if (restarts) start();
+    hear_operator(signed_by_all(list));
+    EXPECT_TRUE(reopens());
+    EXPECT_EQ(reopen(), restarts ? Confirmation::kNeeded : Confirmation::kGiven);
+    EXPECT_FALSE(holds());
+  }
 }
 
-TEST_F(AttestedCopy, StaysInVersion8) {
-  rules_ = 8;
-  restore_used_store();
-  EXPECT_TRUE(stays_despite_both());
+TEST_F(QuarantineTest, AServerThatHasSignedAsksForTheFoundingAndThenPassesItOn) {
+  start();
+  const wire::Founding complete = signed_by_all(proposed_founding());
+  EXPECT_FALSE(sent(0).quarantine_question().wants_founding());
+  hear_founding(complete);
+  EXPECT_FALSE(reopens()) << "a store that has not signed is a copy from before the founding";
+  hear_operator(proposed_founding());
+  reopen();
+  const wire::Introduction question = sent(0);
+  EXPECT_TRUE(question.quarantine_question().wants_founding());
+  hear_founding(proposed_founding());
+  EXPECT_FALSE(reopens());
+  hear_founding(complete);
+  EXPECT_EQ(reopen(), Confirmation::kGiven);
+  hear({2, 0}, question);
+  EXPECT_EQ(sent(0).founding().SerializeAsString(), complete.SerializeAsString());
+}
+
+TEST_F(QuarantineTest, OnlyAnEmptyStoreWithoutBatchesAndLinksIsUnused) {
+  leave_record(/*sequence=*/0);  // Release 0.5 records its view when it starts on an empty disk.
+  wire::OwnLife life;
+  life.set_fresh(true);
+  leave_life(life);
+  start();
+  EXPECT_TRUE(own_answer().is_unused());
+  const auto unused = store_.pairs;
+  leave_record(/*sequence=*/1);
+  start();
+  EXPECT_FALSE(own_answer().is_unused());
+  store_.pairs = unused;
+  start(/*is_restored=*/true);
+  EXPECT_FALSE(own_answer().is_unused());
+  store_.pairs.clear();
+  start_as_founded();
+  EXPECT_FALSE(own_answer().is_unused());
+  store_.pairs.clear();
+  begin_next_epoch();
+  start();
+  EXPECT_FALSE(own_answer().is_unused());
+}
+
+// --- what others are told
+
+TEST_F(QuarantineTest, AwaitsAFoundingOnlyWhileNoServerHasAUsedStore) {
+  start();
+  hear_peers({1, 2, 3}, kUnused);
+  EXPECT_TRUE(status().awaits_founding() && !status().needs_readmission());
+  hear_answer({2, 0}, kAdmitted);
+  EXPECT_TRUE(!status().awaits_founding() && status().needs_readmission());
+  part().answer_probe(1, 2);
+  EXPECT_FALSE(box_.output().to_clients.at(0).message.query_reply().awaits_founding());
+}
+
+TEST_F(QuarantineTest, NeedsReadmissionOnlyIfTheAdmittedPeersCannotBeAQuorum) {
+  start();
+  hear_peers({1, 2}, kAdmitted);
+  hear_answer({1, 0}, {});
+  EXPECT_FALSE(status().needs_readmission());
+  hear_peers({3}, {});
+  EXPECT_TRUE(status().needs_readmission());
+}
+
+TEST_F(QuarantineTest, IsAWitnessOnlyWhileItVotesAndItsEpochHasNotEnded) {
+  start();
+  EXPECT_FALSE(own_answer().is_witness() || own_answer().is_admitted());
+  start_as_founded();
+  EXPECT_TRUE(own_answer().is_witness());
+  EXPECT_FALSE(own_answer(/*has_ended=*/true).is_witness());
+  ordering_.votes = false;
+  EXPECT_TRUE(!own_answer().is_witness() && own_answer().is_admitted());
+  ordering_.votes = true;
+  exchange_.value().vote({});
+  EXPECT_FALSE(own_answer().is_witness());
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// For tests: the servers of one site, whole, each on a store in memory. Messages arrive at once and
-// in order, jobs are done at once, time passes when the test says so. Deterministic.
+// For tests: the servers of one site, whole, each on a founded store in memory. Messages arrive at
+// once and in order, jobs are done at once, time passes when the test says so. Deterministic.
 #pragma once
 
 #include <deque>
@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "protocol/site/testing/sites.h"
+#include "server/replica/epoch/store_admission.h"
 #include "server/replica/server.h"
+#include "server/replica/testing/founded_store.h"
 #include "server/state/testing/memory_store.h"
 #include "server/verify/verifier.h"
 
@@ -35,7 +37,12 @@ class RunningSite {
   const site::testing::Keys& keys() const { return keys_; }
 
   void start(ServerIndex server) {
+    Node& node = *nodes_[server];
     Server::Options options;
+    const Bytes identity = keys_.servers.at({0, server})->public_key();
+    ASSERT_TRUE(
+        prepare_store(node.store, {config_, keys_.directory}, identity, ++runs_, *node.memory));
+    options.memory = node.memory;
     options.config = config_;
     options.self = {0, server};
     options.keys = keys_.directory;
@@ -54,6 +61,11 @@ class RunningSite {
   void stop(ServerIndex server) {
     nodes_[server]->server = nullptr;
     nodes_[server]->timers.clear();
+    nodes_[server]->memory = std::make_shared<ProcessMemory>();
+  }
+  void wipe(ServerIndex server) {
+    stop(server);
+    nodes_[server]->store.pairs.clear();
   }
 
   // A message in the name of `from`, to one server.
@@ -116,6 +128,7 @@ class RunningSite {
          ServerId self)
         : verifier(config, std::move(keys), self) {}
     state::testing::MemoryStore store;
+    std::shared_ptr<ProcessMemory> memory = skip_founding(store);
     verify::Verifier verifier;
     std::unique_ptr<Server> server;
     std::map<step::TimerId, Duration> timers;
@@ -150,6 +163,9 @@ class RunningSite {
     for (const site::SigningJob& job : output.jobs) {
       step(server, SigningDone{site::run_signing_job(job, Bytes(32, 'e'))});
     }
+    if (output.then != step::Then::kReopen) return;
+    node.timers.clear();
+    start(server);
   }
 
   const ClusterConfig config_;
