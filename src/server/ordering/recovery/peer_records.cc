@@ -15,16 +15,7 @@ bool bears(const wire::Life& life, const wire::Life& known) {
   return life.view_bound() > known.view_bound();
 }
 
-}  // namespace
-
-wire::Life PeerRecords::of(ServerIndex peer) const {
-  const auto record = peers_.find(peer);
-  return record == peers_.end() ? wire::Life() : record->second;
-}
-
-bool PeerRecords::fits(ServerIndex peer, const wire::Hello& hello) const {
-  if (!peers_.contains(peer)) return true;
-  const wire::Life& known = peers_.at(peer);
+bool remembers(const wire::Hello& hello, const wire::Life& known) {
   const wire::Life& now = hello.life();
   const wire::Life& before = hello.before();
   if (same_run(now, known)) return true;
@@ -36,6 +27,25 @@ bool PeerRecords::fits(ServerIndex peer, const wire::Hello& hello) const {
   const bool remembered =
       line_of(known) == line_of(before) || known.incarnation() < before.incarnation();
   return remembered && known.count() <= before.count();
+}
+
+}  // namespace
+
+wire::Life PeerRecords::of(ServerIndex peer) const {
+  const auto record = peers_.find(peer);
+  return record == peers_.end() ? wire::Life() : record->second;
+}
+
+bool PeerRecords::fits(ServerIndex peer, const wire::Hello& hello) const {
+  return !peers_.contains(peer) || remembers(hello, peers_.at(peer));
+}
+
+void PeerRecords::judge_voter(ServerIndex from, const wire::Hello& hello) {
+  const auto replaced = replaced_.extract(from);
+  if (replaced && !remembers(hello, replaced.mapped()) &&
+      replaced.mapped().count() > hello.before().count()) {
+    outdated_voters_.insert(from);
+  }
 }
 
 agreement::Birth PeerRecords::birth_of(ServerIndex peer, const wire::Life& life) const {
@@ -104,8 +114,9 @@ bool PeerRecords::note(ServerIndex from, const wire::Life& life, bool has_lost_s
   const wire::Life known = record == peers_.end() ? wire::Life() : record->second;
   const bool same = record != peers_.end() && same_run(known, life);
   if (!same && life.incarnation() <= known.incarnation()) return false;
-  if (!same && life.since() == known.since() && life.count() < known.count()) {
-    outdated_voters_.insert(from);
+  if (!same && life.since() == known.since() && known.count() > 0) {
+    if (life.count() < known.count()) outdated_voters_.insert(from);
+    changes.needs_hello = replaced_.try_emplace(from, known).second;
   }
   // A new memory counts only once the peer names it in a Hello, which others can be shown.
   if (byzantine_ && life.since() > known.since()) return true;

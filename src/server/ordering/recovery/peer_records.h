@@ -15,8 +15,9 @@ class PeerRecords {
  public:
   using Births = std::map<ServerIndex, agreement::Birth>;
   struct Changes {
-    bool durable = false;  // The changed records have to be on disk before anything is sent.
-    Births reborn;         // the servers whose memory begins anew
+    bool durable = false;      // The changed records have to be on disk before anything is sent.
+    Births reborn;             // the servers whose memory begins anew
+    bool needs_hello = false;  // The sender votes in a run that it has not introduced here.
   };
 
   PeerRecords(bool byzantine, std::map<ServerIndex, wire::Life> lives,
@@ -38,6 +39,8 @@ class PeerRecords {
   // peer without a record is unknown.
   void on_hello(ServerIndex from, const wire::Life& life, const Bytes& header, bool has_lost_state,
                 Changes& changes);
+  // Compares a Hello that fits with the record that a vote of its run has replaced, if any.
+  void judge_voter(ServerIndex from, const wire::Hello& hello);
   // Records the incarnation with which a vote came. Returns false for an earlier one or a copy.
   bool on_vote(ServerIndex from, const wire::Life& life, bool has_lost_state, Changes& changes);
   // This server has lost state, so its peers may have told it of a greater reach.
@@ -55,6 +58,7 @@ class PeerRecords {
   std::map<ServerIndex, wire::Life> peers_;
   std::map<ServerIndex, Bytes> said_;
   std::set<ServerIndex> dirty_;
+  std::map<ServerIndex, wire::Life> replaced_;  // by a vote, until the Hello of its run
   std::set<ServerIndex> outdated_voters_;
 };
 

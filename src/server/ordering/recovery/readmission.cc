@@ -273,6 +273,7 @@ void Readmission::on_hello(ServerIndex from, const verify::Introduced& in, const
   const bool anew = hello.life().since() > peers_.of(from).since();
   // The view change that this server has sent does not show it. It will be asked again.
   if (!refused && anew && options_.quorums.byzantine && standing.changing) return;
+  if (!refused) peers_.judge_voter(from, hello);
   if (!refused) peers_.on_hello(from, hello.life(), in.header, own_.life().since() > 0, actions);
   wire::Introduction out;
   wire::HelloAnswer& answer = *out.mutable_answer();
@@ -286,13 +287,17 @@ void Readmission::on_hello(ServerIndex from, const verify::Introduced& in, const
   answer.set_votes(voting());
   answer.set_learns(has_lost_state());
   actions.sends.emplace_back(from, std::move(out));
-  // One that forgot may have forgotten us.
-  if (!refused && hello.recovering() && state_ != State::kLearning) ask(from, actions);
+  // The peer may have forgotten this run, or may have been away since it began.
+  const bool may_lack_run = hello.recovering() || (voting() && !confirmed_.contains(from));
+  if (!refused && may_lack_run && state_ != State::kLearning) ask(from, actions);
 }
 
 bool Readmission::heard(ServerIndex from, const wire::Life& life, Actions& actions) {
   if (from == options_.self || from >= options_.quorums.peers) return true;
-  return peers_.on_vote(from, life, own_.life().since() > 0, actions);
+  const bool is_current = peers_.on_vote(from, life, own_.life().since() > 0, actions);
+  // The peer answers with its own Hello, which shows a loss before this server fetches its state.
+  if (std::exchange(actions.needs_hello, false)) ask(from, actions);
+  return is_current;
 }
 
 // --- having forgotten
