@@ -2,7 +2,7 @@ add_library(steward_verbs OBJECT
   client/operator_client.cc client/presentable.cc client/renumbered_status.cc client/site_client.cc
   client/store_order.cc client/witnesses.cc cluster/backup.cc cluster/cut.cc cluster/gateway.cc
   cluster/gateway_monitor.cc cluster/gone.cc cluster/init.cc cluster/maxmemory.cc
-  cluster/budget.cc
+  cluster/budget.cc founding/found.cc founding/founding_record.cc founding/founding_round.cc
   cluster/new_cluster.cc cluster/ready.cc cluster/rules.cc cluster/scripts.cc cluster/server.cc
   snapshot/site_choice.cc cluster/stopped_server.cc cluster/verify.cc graph/advisory.cc
   graph/advisory_columns.cc graph/advisory_prose.cc
@@ -16,7 +16,7 @@ add_library(steward_verbs OBJECT
   install/targets.cc install/uninstall.cc keys/keygen.cc keys/keys.cc keys/keys_new.cc
   keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc keys/keys_verify.cc main.cc
   out_file.cc reconfigure/change.cc reconfigure/change_archives.cc reconfigure/change_run.cc
-  reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/key_backups.cc
+  reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/key_folders.cc
   reconfigure/new_keys.cc reconfigure/open_changes.cc reconfigure/show.cc
   reconfigure/site_return.cc reconfigure/graph_changes.cc
   snapshot/certificate.cc snapshot/fetched_store.cc snapshot/held_state.cc
@@ -84,7 +84,9 @@ steward_test(cli
     status/catch_up_status.cc status/catch_up_status_test.cc
     status/readmission_status.cc status/readmission_status_test.cc
     snapshot/signing_epoch_test.cc
-    reconfigure/key_backups.cc reconfigure/key_backups_test.cc
+    reconfigure/key_folders.cc reconfigure/key_folders_test.cc
+    founding/founding_record.cc founding/founding_record_test.cc
+    founding/founding_round.cc founding/founding_round_test.cc
     status/build_status.cc status/build_status_test.cc status/wide_links.cc status/wide_links_test.cc
     cluster/lead_target.cc cluster/lead_target_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive

@@ -19,6 +19,7 @@ void add_dashboard(process::Verb app, int& exit_code);
 void add_cluster(process::Verb app, int& exit_code);
 void add_targets(process::Verb cluster, int& exit_code);  // below `steward cluster`
 void add_lead(process::Verb cluster, int& exit_code);     // likewise
+void add_found(process::Verb cluster, int& exit_code);    // likewise
 void add_client(process::Verb app, int& exit_code);
 void add_gone(process::Verb app, int& exit_code);
 void add_cut(process::Verb app, int& exit_code);

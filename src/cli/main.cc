@@ -24,7 +24,7 @@ std::map<std::string, std::string> labels() {
       {"keys", "Inspect and renew keys"},           {"server", "Run one server"},
       {"gateway", "Serve Redis clients"},           {"status", "Show the cluster's health"},
       {"ready", "Check this host's processes"},     {"dashboard", "Serve a live web page"},
-      {"cluster", "Change servers or settings"},    {"client", "Add or disable client keys"},
+      {"cluster", "Found or change a cluster"},     {"client", "Add or disable client keys"},
       {"gone", "Give up on a site or server"},      {"cut", "Simulate a partition"},
       {"rules", "Show the cluster version"},        {"maxmemory", "Limit the size of the data"},
       {"scripts", "Choose allowed Lua scripts"},    {"acl", "Set who may do what"},

@@ -22,6 +22,7 @@
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "wire/bulk.h"
+#include "wire/founding_advice.h"
 
 namespace steward::cli {
 namespace {
@@ -261,13 +262,15 @@ void tell_next_steps(const InitFlags& flags, const ClusterConfig& config,
       "1. Install each archive but the spare on its own machine, and on no other. For example:\n"
       "     {}\n"
       "   On the machine itself, run `steward install ARCHIVE` as root.\n"
-      "2. On the operator's machine, as root:\n"
+      "2. Found the cluster, which serves nothing until then. On the operator's machine, as root:\n"
+      "     steward cluster found\n"
       "     steward status\n"
+      "   Do this only once: {}.\n"
       "3. Keep {} and fingerprints.txt offline, away from all sites. If the\n"
       "   operator's key is lost, install that archive and give commands --client {}.\n"
       "4. Destroy all other archives and their copies, because their keys have no passphrase.\n",
-      install_command(flags.out + "/" + archive_of_host(host), host), kSpareArchive,
-      spare_name(flags));
+      install_command(flags.out + "/" + archive_of_host(host), host), wire::kFoundingAdvice,
+      kSpareArchive, spare_name(flags));
 }
 
 void tell_of_metrics(const InitFlags& flags, const ClusterConfig& config, const MetricsPlan& plan) {

@@ -102,8 +102,6 @@ Result<std::string> cluster_file_of(const NewCluster& cluster) {
       "# The same on every machine. steward-configuration(7) explains every key.\n"
       "name = \"{}\"\nwide = \"paxos\"\nsite_faults = {}\n",
       cluster.name, site_faults);
-  // Only a cluster that works without one of its sites can readmit it.
-  if (site_faults > 0) file += "recovery = \"epoch\"\n";
   Addresses addresses(cluster.port);
   std::uint32_t gateway_port = cluster.gateway_port;
   for (const std::string& site : cluster.sites) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cli/commands.h"
+#include "cli/founding/founding_record.h"
 #include "cli/install/host_archive.h"
 #include "cli/install/machine.h"
 #include "client/connect/server_poll.h"
@@ -141,7 +142,7 @@ Leftovers files_of(const Machine& machine, const std::vector<Party>& parties, bo
   // The folder of one party may have the name of another's env file.
   const auto is_wanted = [&](const Directory& directory, const std::string& name) {
     const bool is_env_file = name.ends_with(".env") && !directory.child(name);
-    return (with_shared && is_shared_setting(name)) ||
+    return (with_shared && (is_shared_setting(name) || name == kFoundingRecordFile)) ||
            std::ranges::any_of(parties, [&](const Party& party) {
              return name == party.folder() + (is_env_file ? ".env" : "");
            });

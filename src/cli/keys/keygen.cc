@@ -15,6 +15,7 @@
 #include "process/output.h"
 #include "process/unlock.h"
 #include "steward/cluster_config.h"
+#include "wire/founding_advice.h"
 
 namespace steward::cli {
 namespace {
@@ -86,9 +87,12 @@ int run(const KeygenFlags& flags) {
       "   client-NAME, nobody anything else. Each runs `steward keys show FOLDER` where the "
       "folder\n"
       "   arrived and compares the cluster id with the printed sheet, or over a telephone.\n"
-      "3. Destroy {1}: nobody but a server may hold its part of a site's key.\n",
+      "3. Destroy {1}: nobody but a server may hold its part of a site's key.\n"
+      "4. Start the servers, and run `steward cluster found` as an operator. Do this only once:\n"
+      "   {3}.\n",
       config->name, flags.out,
-      *protection == nullptr ? "not protected by a passphrase (see --passphrase)" : "protected");
+      *protection == nullptr ? "not protected by a passphrase (see --passphrase)" : "protected",
+      wire::kFoundingAdvice);
   return process::kExitOk;
 }
 

@@ -12,7 +12,7 @@
 #include "cli/reconfigure/change_run.h"
 #include "cli/reconfigure/difference.h"
 #include "cli/reconfigure/graph_changes.h"
-#include "cli/reconfigure/key_backups.h"
+#include "cli/reconfigure/key_folders.h"
 #include "cli/reconfigure/open_changes.h"
 #include "config/settings.h"
 #include "process/exit_code.h"
@@ -128,6 +128,11 @@ constexpr std::string_view kOperatorsNeeded = "operators_needed=";
 Status apply_settings(const std::vector<std::string>& settings, epochs::Draft& draft) {
   std::vector<std::string> of_file;
   for (const std::string& setting : settings) {
+    if (setting.starts_with("recovery=")) {
+      return bad_input(setting +
+                       ": that setting is gone, because all clusters recover from lost state in "
+                       "the same way (docs/recovery.md)");
+    }
     if (!setting.starts_with(kOperatorsNeeded)) {
       of_file.push_back(setting);
       continue;
@@ -234,30 +239,16 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
 void update_key_folders(const ChangeFlags& flags, const ChangeRun& run, std::uint32_t number,
                         ChangeReport& report) {
   const epochs::Chain& chain = run.chain();
-  if (chain.current().number < number) {
-    if (flags.key_backups.empty()) return;
-    process::remark(
-        "warning: the backups lack this change: give --key-backup to the command that completes "
-        "it, or copy the chain file into them afterwards\n");
-    return;
-  }
   const process::ChainFiles& own = run.own().files;
-  const bool has_grown = has_grown_from_one_site(chain, number);
-  std::optional<std::string> ceremony;
-  if (has_grown && own.key_folder != flags.connection.keys) ceremony = flags.connection.keys;
-  const UpdatedFolders updated = update_key_backups(flags.key_backups, ceremony, chain);
+  const bool is_ceremony = own.key_folder != flags.connection.keys;
+  if (!is_ceremony || chain.current().number < number || !has_grown_from_one_site(chain, number))
+    return;
+  const UpdatedFolders updated = save_chain_in_key_folders(flags.connection.keys, chain);
   report.list_updated(updated.folders);
   for (const std::string& error : updated.errors) {
     report.add_instruction(
         fmt::format("Copy {} as cluster.chain by hand where this failed: {}", own.path(), error));
   }
-  if (!has_grown) return;
-  report.add_instruction(fmt::format(
-      "Copy {} as cluster.chain into every {}backup of a key folder of site {}.\n"
-      "  Servers that are rebuilt from key folders without it start as an empty cluster of their\n"
-      "  own, and lose the writes that they accept until another member reaches them.",
-      own.path(), updated.folders.empty() ? "" : "other ",
-      chain.epochs()[number - 1]->config.sites.front().name));
 }
 
 // Signs the change, and returns it with the signatures that the cluster has for it.
@@ -279,7 +270,6 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, const epochs::Propos
   const auto proposal = approve(run, change);
   if (!proposal) return report.fail(proposal.error());
   const std::uint32_t number = proposal->next->number;
-  if (!proposal->is_approved || flags.no_wait) update_key_folders(flags, run, number, report);
   if (!proposal->is_approved) {
     return report.end("pending",
                       fmt::format("{} of {} operators have approved the change. The next one runs "
@@ -470,8 +460,7 @@ int with_cluster(const ChangeFlags& flags, const Command& command) {
   const auto run = ChangeRun::open(flags.connection, flags.via);
   if (!run) return report.fail(run.error());
   if (Status same = check_epoch(flags, (*run)->chain()); !same) return report.fail(same.error());
-  const Status usable = check_key_backups(flags.key_backups, (*run)->chain());
-  return usable ? command(flags, **run, report) : report.fail(usable.error());
+  return command(flags, **run, report);
 }
 
 }  // namespace
@@ -510,11 +499,6 @@ void add_waiting_options(process::Verb verb, ChangeFlags& flags) {
   verb.add_option("--absent", flags.absent,
                   "Do not wait for this server, given by name or as 1.2. It counts as a\n"
                   "fault. Servers that do not answer are absent without this option");
-  verb.add_option("--key-backup", flags.key_backups,
-                  "Save the new chain file in all key folders in or below this directory.\n"
-                  "If you keep copies of key folders, give it when a cluster of one site\n"
-                  "grows: without the chain, that site is rebuilt as an empty cluster")
-      .one_value_each();
 }
 
 void add_change_options(process::Verb verb, ChangeFlags& flags) {

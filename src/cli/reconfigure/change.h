@@ -27,7 +27,6 @@ struct ChangeFlags {
   std::vector<std::string> absent;
   std::string via;
   std::string out;
-  std::vector<std::string> key_backups;
   std::vector<std::string> public_keys;
   std::string approved;  // the name of the change that a further operator approves
 };

@@ -21,11 +21,13 @@
 #include "process/output.h"
 #include "protocol/epochs/draft.h"
 #include "protocol/epochs/safety.h"
+#include "wire/founding_advice.h"
 
 namespace steward::cli {
 namespace {
 
 constexpr Duration kPatienceWithMember = 3s;
+constexpr Duration kPatienceWithUnreachable = 500ms;  // It has not answered before either.
 // The sites share the first of these, but each gets the time that it takes to replace a leader.
 constexpr Duration kPatienceWithStep = 60s;
 constexpr Duration kLeastPatienceWithSite = 20s;
@@ -94,11 +96,12 @@ void ChangeRun::leave_out(SiteId site) {
   }
 }
 
+// It fails unless a quorum answers.
 Status ChangeRun::survey() {
   const epochs::Epoch& now = chain().current();
   statuses_ = ask_for_statuses();
-  silent_.clear();
   std::set<Bytes> answering;
+  std::set<ServerId> unfounded;
   std::string unreachable;
   for (const epochs::Member& member : now.members()) {
     const auto status = statuses_.find(member.id);
@@ -108,6 +111,19 @@ Status ChangeRun::survey() {
       continue;
     }
     answering.insert(member.key);
+    const wire::Quarantine& quarantine = status->second.quarantine();
+    if (quarantine.awaits_founding()) unfounded.insert(member.id);
+    if (quarantine.reason() != wire::QUARANTINE_OUTVOTED) continue;
+    process::remark(
+        "warning: server {} says that it holds writes which its peers have lost, and a change "
+        "discards them: see `steward status`\n",
+        member.label());
+  }
+  if (include_correct(now.config, unfounded) && Reach(now.config, statuses_).able_sites().empty()) {
+    return wire::unfounded_error();
+  }
+  for (SiteId site = 0; site < now.config.sites.size(); ++site) {
+    if (site_silence(now.config, statuses_, site) == wire::SITE_LEARNS) leave_out(site);
   }
   for (const ServerId id : ignored_servers(now.config, statuses_)) {
     process::remark("server {} is ignored by its site, so a change counts it as absent\n",
@@ -364,6 +380,25 @@ Result<wire::AllReady> ChangeRun::await_members(epochs::Proposal& proposal,
   }
 }
 
+// The link admits an absent voter only with its ticket, and confirms only the run that has given
+// it, so the voters are asked at the last moment. A wrong ticket harms only its sender.
+void ChangeRun::add_absent_tickets(const epochs::Proposal& proposal, wire::AllReady& ready) {
+  const wire::EpochRequest request =
+      epochs::ready_question(chain(), proposal, client_->seen(), Rules::newest());
+  for (const bool has_answered : {false, true}) {
+    std::vector<epochs::Member> voters = epochs::absent_voters(chain(), proposal);
+    std::erase_if(voters, [&](const epochs::Member& one) {
+      const auto id = chain().current().keys->find_server(one.key);
+      return (id && statuses_.contains(*id)) != has_answered;
+    });
+    auto replies =
+        poll_.ask(voters, request, has_answered ? kPatienceWithMember : kPatienceWithUnreachable);
+    std::erase_if(replies, [](const auto& entry) { return !entry.second.has_ticket(); });
+    const auto progress = epochs::progress_of(chain(), proposal, request.ready_at(), replies);
+    ready.mutable_tickets()->MergeFrom(progress.ready.tickets());
+  }
+}
+
 // An earlier copy of the step may have ended the epoch, even if no answer has come.
 Status ChangeRun::finish(const epochs::Proposal& proposal, const wire::AllReady& ready) {
   wire::ChangeStep step;
@@ -411,8 +446,9 @@ Status ChangeRun::await_next_epoch(const epochs::Proposal& proposal,
 
 Status ChangeRun::bring_into_force(epochs::Proposal proposal,
                                    std::optional<Clock::time_point> deadline) {
-  const auto ready = await_members(proposal, deadline);
+  auto ready = await_members(proposal, deadline);
   if (!ready) return ready.error();
+  add_absent_tickets(proposal, *ready);
   process::remark("all servers are ready; switching to the new configuration\n");
   if (Status finished = finish(proposal, *ready); !finished) return finished;
   if (Status arrived = await_next_epoch(proposal, deadline); !arrived) return arrived;

@@ -37,8 +37,6 @@ class ChangeRun {
   void leave_out(SiteId site);
   // Asks the members of the newest epoch again.
   Statuses ask_for_statuses();
-  // Renews statuses() and silent(). It fails unless a quorum answers.
-  Status survey();
 
   // What a correct server of this site said about its shares at that time.
   epochs::RenewedShares shares_of(SiteId site) const;
@@ -67,6 +65,7 @@ class ChangeRun {
  private:
   explicit ChangeRun(process::OwnClient own) : own_(std::move(own)), poll_(*own_.signer) {}
 
+  Status survey();
   Result<Bytes> submit(const Bytes& step);
   Result<wire::ChangeResult> execute(const wire::ChangeStep& step);
   Result<wire::ChangePage> order(const wire::ChangeStep& step);
@@ -78,6 +77,7 @@ class ChangeRun {
                                       std::optional<Clock::time_point> deadline);
   Result<wire::AllReady> await_members(epochs::Proposal& proposal,
                                        std::optional<Clock::time_point> deadline);
+  void add_absent_tickets(const epochs::Proposal& proposal, wire::AllReady& ready);
   Status finish(const epochs::Proposal& proposal, const wire::AllReady& ready);
   Status await_next_epoch(const epochs::Proposal& proposal,
                           std::optional<Clock::time_point> deadline);

@@ -163,9 +163,10 @@ void add_return_verbs(process::Verb cluster, int& exit_code) {
   add_site_name(add_change(
       cluster, "readmit",
       "Let a site or server that has lost its state vote again.\n"
-      "Start its servers first. The other sites then begin a new epoch with the same\n"
-      "configuration, in which forgotten votes mean nothing. The command waits until the\n"
-      "site has caught up. You may interrupt that wait, or limit it with --timeout.",
+      "Start its servers first, because only those that answer are admitted. The other\n"
+      "sites then begin a new epoch with the same configuration, in which forgotten votes\n"
+      "mean nothing. The command waits until the site has caught up. You may interrupt\n"
+      "that wait, or limit it with --timeout.",
       run_readmit, exit_code));
 
   const EditVerb replace =
@@ -208,11 +209,12 @@ void add_pending_verbs(process::Verb cluster, int& exit_code) {
 void add_cluster(process::Verb app, int& exit_code) {
   const process::Verb cluster = app.add_subcommand(
       "cluster",
-      "Show or change the servers, sites and settings of a cluster.\n"
+      "Found a cluster, or show or change its servers, sites and settings.\n"
       "Each change begins a new epoch. Clients pause for a moment, and lose nothing.\n"
       "Leave the cluster file and cluster.pub as they are: later configurations are in\n"
       "the chain file beside the cluster file. docs/changing.md has recipes.");
   cluster.require_subcommand();
+  add_found(cluster, exit_code);
   add_view(cluster, "show", "Show the configuration, and what a pending change waits for.",
            show_cluster, exit_code);
   add_view(cluster, "history", "Show every change, and who has approved it.", show_history,

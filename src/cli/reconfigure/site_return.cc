@@ -12,9 +12,9 @@
 #include "cli/reconfigure/change_run.h"
 #include "cli/status/catch_up_status.h"
 #include "cli/status/reach.h"
-#include "cli/status/readmission_status.h"
 #include "process/output.h"
 #include "process/server_names.h"
+#include "protocol/epochs/tickets.h"
 
 namespace steward::cli {
 namespace {
@@ -22,7 +22,7 @@ namespace {
 using ReturnClock = ChangeRun::Clock;
 
 constexpr Duration kReturnPoll = 300ms;
-constexpr Duration kPatienceWithQuarantine = 10s;  // A server asks at least once a second.
+constexpr Duration kPatienceWithQuarantine = 3s;
 constexpr Duration kBetweenProgressLines = 3s;
 
 class SiteReturn {
@@ -38,6 +38,9 @@ class SiteReturn {
   Status find_site_of(const ChangeRun& run);
   Status check_other_sites(const ChangeRun& run, const Reach& reach) const;
   Status check_need(const ChangeRun& run, const Reach& reach) const;
+  Status check_tickets(const ChangeRun& run) const;
+  void warn_of_missing_tickets(const epochs::Epoch& now) const;
+  std::set<ServerId> still_unadmitted(const epochs::Epoch& now, const Statuses& statuses) const;
   std::string why_not_back(const epochs::Epoch& now, const Statuses& statuses) const;
 
   const EditFlags& flags_;
@@ -76,8 +79,9 @@ Status SiteReturn::check_other_sites(const ChangeRun& run, const Reach& reach) c
 Status SiteReturn::check_need(const ChangeRun& run, const Reach& reach) const {
   const epochs::Epoch& now = run.chain().current();
   if (!flags_.change.absent.empty()) return {};
-  const bool is_catching_up =
-      !reach.able(site_).empty() && catches_up(now.config, run.statuses(), site_);
+  const bool is_catching_up = site_silence(now.config, run.statuses(), site_) == wire::SITE_VOTES &&
+                              !reach.able(site_).empty() &&
+                              catches_up(now.config, run.statuses(), site_);
   const bool lacks_votes =
       !reach.able_sites().contains(site_) ||
       std::ranges::any_of(now.keys->sites[site_].servers,
@@ -87,6 +91,23 @@ Status SiteReturn::check_need(const ChangeRun& run, const Reach& reach) const {
       fmt::format("site {} needs no readmission, because {}; if it is stuck nevertheless, name all "
                   "its servers with --absent",
                   name_, is_catching_up ? "it is catching up by itself" : "all its servers vote"));
+}
+
+// With --absent, the operator asks for the new epoch in any case.
+Status SiteReturn::check_tickets(const ChangeRun& run) const {
+  const epochs::Epoch& now = run.chain().current();
+  const Quorums quorums = now.config.sites[site_].quorums();
+  std::set<ServerId> missing;
+  for (ServerIndex server = 0; server < quorums.peers; ++server) {
+    if (!run.statuses().contains({site_, server})) missing.insert({site_, server});
+  }
+  if (missing.size() + quorums.quorum() <= quorums.peers || !flags_.change.absent.empty())
+    return {};
+  return Error{
+      ErrorCode::kUnavailable,
+      fmt::format("a readmission needs the tickets of {} servers of site {}, and these do not "
+                  "answer: {}; start them first, or use `steward cluster replace-site`",
+                  quorums.quorum(), name_, process::labels_of(now, missing))};
 }
 
 // The intact servers of a site that cannot order would never get ready either.
@@ -104,7 +125,7 @@ Status SiteReturn::prepare_readmission(ChangeRun& run) {
     }
     run.leave_out(site_);
   }
-  return {};
+  return check_tickets(run);
 }
 
 // The old members may be compromised, so no step goes through them if the others are enough.
@@ -135,10 +156,37 @@ std::string SiteReturn::why_not_back(const epochs::Epoch& now, const Statuses& s
   return "waiting for site " + name_ + " to vote: start its servers, or see `steward status`";
 }
 
-// An empty server may enter the epoch in quarantine, and leave it when the other sites answer.
+void SiteReturn::warn_of_missing_tickets(const epochs::Epoch& now) const {
+  std::set<ServerId> missing;
+  for (const epochs::Member& member : epochs::voters_of(now)) {
+    const bool is_listed =
+        std::ranges::count(now.link.tickets(), member.key, &wire::Ticket::key) > 0;
+    if (member.id.site == site_ && !is_listed) missing.insert(member.id);
+  }
+  if (missing.empty()) return;
+  process::remark(
+      "warning: the change lacks the tickets of {}. Such a server can return only while a quorum "
+      "of its site votes\n",
+      process::labels_of(now, missing));
+}
+
+// The result is empty unless they are so many that their peers are no quorum.
+std::set<ServerId> SiteReturn::still_unadmitted(const epochs::Epoch& now,
+                                                const Statuses& statuses) const {
+  std::set<ServerId> held;
+  for (const auto& [id, status] : without_executors(now.config, statuses)) {
+    if (id.site == site_ && status.epoch() >= now.number && status.has_quarantine())
+      held.insert(id);
+  }
+  const Quorums quorums = now.config.sites[site_].quorums();
+  if (held.size() + quorums.quorum() <= quorums.peers) held.clear();
+  return held;
+}
+
 Result<std::string> SiteReturn::await_votes(ChangeRun& run,
                                             std::optional<ReturnClock::time_point> deadline) const {
   const epochs::Epoch& now = run.chain().current();
+  warn_of_missing_tickets(now);
   process::remark(
       "epoch {} is in force; you may interrupt this wait, because site {} returns by itself\n",
       now.number, name_);
@@ -148,11 +196,14 @@ Result<std::string> SiteReturn::await_votes(ChangeRun& run,
     const Statuses statuses = run.ask_for_statuses();
     const std::string reason = why_not_back(now, statuses);
     if (reason.empty()) return "Site " + name_ + " has caught up, and votes.";
-    const auto hindrance =
-        why_quarantine_lasts(now, without_executors(now.config, statuses), site_);
-    if (!hindrance) unhindered_at = ReturnClock::now();
-    if (hindrance && ReturnClock::now() - unhindered_at >= kPatienceWithQuarantine) {
-      return Error{ErrorCode::kUnhealthy, "the change is in force, but " + *hindrance};
+    const std::set<ServerId> held = still_unadmitted(now, statuses);
+    if (held.empty()) unhindered_at = ReturnClock::now();
+    if (ReturnClock::now() - unhindered_at >= kPatienceWithQuarantine) {
+      return Error{ErrorCode::kUnhealthy,
+                   fmt::format("the change is in force, but it lacks the present tickets of {}, "
+                               "whose quarantine therefore has not ended: keep all servers of the "
+                               "site running, and run `steward cluster readmit --site {}`",
+                               process::labels_of(now, held), name_)};
     }
     if (deadline && ReturnClock::now() >= *deadline) {
       return Error{ErrorCode::kUnhealthy,

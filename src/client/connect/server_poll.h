@@ -56,8 +56,8 @@ class ServerPoll {
   explicit ServerPoll(const crypto::Ed25519Signer& key, const PollOptions& options = {});
   ~ServerPoll();
 
-  // These ask a StatusRequest or an EpochRequest. They return when all members have answered or
-  // failed, when `is_enough` says so, or after `timeout`.
+  // These ask a StatusRequest, a FoundingRequest or an EpochRequest. They return when all members
+  // have answered or failed, when `is_enough` says so, or after `timeout`.
   Answers ask(const Members& members, const wire::ClientMessage& question, Duration timeout,
               const std::function<bool()>& is_enough = {});
   std::map<Bytes, wire::EpochReply> ask(const Members& members, const wire::EpochRequest& request,

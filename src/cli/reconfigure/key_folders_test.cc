@@ -1,4 +1,4 @@
-#include "cli/reconfigure/key_backups.h"
+#include "cli/reconfigure/key_folders.h"
 
 #include <gtest/gtest.h>
 
@@ -14,7 +14,7 @@
 namespace steward::cli {
 namespace {
 
-class KeyBackups : public testing::Test {
+class KeyFolders : public testing::Test {
  protected:
   void SetUp() override { ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({0, 0}))); }
   void TearDown() override { std::filesystem::remove_all(root_); }
@@ -34,42 +34,27 @@ class KeyBackups : public testing::Test {
   epochs::ChangingCluster cluster_{1};
 };
 
-TEST_F(KeyBackups, OnlyFoldersOfThisClusterGetTheChain) {
+TEST_F(KeyFolders, OnlyFoldersOfThisClusterGetTheChain) {
   epochs::ChangingCluster other(1);
-  const std::string ours = make_folder("host/var/lib/steward/server-0-1/keys", cluster_);
+  const std::string ours = make_folder("server-0-0", cluster_);
   const std::string theirs = make_folder("server-0-1", other);
-  std::filesystem::create_directory_symlink(root_, root_ + "/cycle");
-  EXPECT_FALSE(check_key_backups({theirs}, cluster_.chain()));
-  EXPECT_TRUE(check_key_backups({root_}, cluster_.chain()));
-  EXPECT_EQ(update_key_backups({root_}, {}, cluster_.chain()).folders, std::vector{ours});
+  EXPECT_EQ(save_chain_in_key_folders(root_, cluster_.chain()).folders, std::vector{ours});
   EXPECT_TRUE(std::filesystem::exists(ours + "/cluster.chain"));
   EXPECT_FALSE(std::filesystem::exists(theirs + "/cluster.chain"));
 }
 
-TEST_F(KeyBackups, AFailureIsReportedAndStopsNoOtherFolder) {
+TEST_F(KeyFolders, AFailureIsReportedAndStopsNoOtherFolder) {
   std::filesystem::create_directory(make_folder("a", cluster_) + "/cluster.chain");
   const std::string intact = make_folder("b", cluster_);
-  const UpdatedFolders updated = update_key_backups({root_ + "/gone"}, root_, cluster_.chain());
+  const UpdatedFolders updated = save_chain_in_key_folders(root_, cluster_.chain());
   EXPECT_EQ(updated.folders, std::vector{intact});
-  EXPECT_EQ(updated.errors.size(), 2U);
+  EXPECT_EQ(updated.errors.size(), 1U);
 }
 
-TEST_F(KeyBackups, APathThroughASymbolicLinkLeadsToTheFolderThatWasChecked) {
-  epochs::ChangingCluster other(1);
-  const std::string ours = make_folder("volume/keys", cluster_);
-  const std::string theirs = make_folder("keys", other);
-  std::filesystem::create_directory(root_ + "/volume/conf");
-  std::filesystem::create_directory_symlink(root_ + "/volume/conf", root_ + "/conf");
-  const auto updated = update_key_backups({root_ + "/conf/../keys", ours}, {}, cluster_.chain());
-  EXPECT_EQ(updated.folders.size(), 1U);
-  EXPECT_TRUE(std::filesystem::exists(ours + "/cluster.chain"));
-  EXPECT_FALSE(std::filesystem::exists(theirs + "/cluster.chain"));
-}
-
-TEST_F(KeyBackups, AChainFileThatCannotBeVerifiedIsReportedAndKept) {
+TEST_F(KeyFolders, AChainFileThatCannotBeVerifiedIsReportedAndKept) {
   const std::string file = make_folder("a", cluster_) + "/cluster.chain";
   std::ofstream(file) << "other";
-  const UpdatedFolders updated = update_key_backups({root_}, {}, cluster_.chain());
+  const UpdatedFolders updated = save_chain_in_key_folders(root_, cluster_.chain());
   EXPECT_TRUE(updated.folders.empty());
   EXPECT_EQ(updated.errors.size(), 1U);
   EXPECT_EQ(std::filesystem::file_size(file), 5U);
