@@ -99,7 +99,10 @@ class Demo:
         if self.liars.programs:
             self.screen.step("a trusted site has 3 trusted nodes and 3 executors; these executors "
                              f"falsify every result: {', '.join(self.liars.names())}")
+        cluster.needs_founding = False
         cluster.start(self.liars.programs)
+        self.screen.step("founding the cluster, as `steward cluster found` does once in its life")
+        cluster.found()
         deadline = time.monotonic() + 60
         while not self.is_up():
             cluster.check_alive()

@@ -1,9 +1,11 @@
 """The processes of one cluster on this machine: made, started, looked at, broken, stopped."""
 
 import ctypes
+import functools
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -104,8 +106,19 @@ def cpu_seconds_of(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+@functools.cache
+def has_founding(steward: str) -> bool:
+    """Releases before 0.6 lack the command, and their clusters need none."""
+    usage = subprocess.run([steward, "cluster", "--help"], text=True, stdin=subprocess.DEVNULL,
+                           capture_output=True, check=False).stdout
+    return re.search(r"^\s+found\b", usage, re.MULTILINE) is not None
+
+
 class Cluster:
-    """Everything is started as its own process group and stopped by stop(), which never fails."""
+    """Everything is started as its own process group and stopped by stop(), which never fails.
+    A new cluster is founded as soon as all its voters run, unless `needs_founding` is cleared."""
+
+    needs_founding = True
 
     def __init__(self, steward, directory, wide, local, sites=None, shaped=True, ordering=(),
                  crypto=(), timeouts=(), topology=(), top=()):
@@ -134,6 +147,7 @@ class Cluster:
         self.server_ports = {}
         self._processes = {}
         self._expected_dead = set()
+        self._has_started = set()
         self._cpu_of_dead_s = 0.0
 
     def servers_at(self, site):
@@ -143,6 +157,10 @@ class Cluster:
     def voters_at(self, site):
         """How many of them order updates: all but the executors."""
         return TRUSTED_NODES if self.locals[site] == "trusted" else self.servers_at(site)
+
+    def voters(self) -> list[tuple[int, int]]:
+        return [(site, server) for site in range(len(self.sites))
+                for server in range(self.voters_at(site))]
 
     def is_trusted_node(self, site, server):
         return self.locals[site] == "trusted" and server < TRUSTED_NODES
@@ -211,10 +229,45 @@ class Cluster:
         name = f"server-{site}.{server}"
         if not program and self.is_trusted_node(site, server):
             program = [self.trusted_program()]
+        if self.needs_founding and not self._is_new(site, server):
+            self.needs_founding = False
         self._spawn(name, "server", "--keys", str(self.folder(f"server-{site}-{server}", keys)),
                     "--site", str(site), "--server", str(server), "--data",
                     str(self.data(site, server)), *more, program=program)
         self._expected_dead.discard(name)
+        self._has_started.add((site, server))
+        if self.needs_founding and self._has_started & set(self.live_servers()) >= set(self.voters()):
+            self.found()
+
+    def _is_new(self, site: int, server: int) -> bool:
+        """Whether nothing shows, before this server's start, that the cluster has run before."""
+        has_old_data = (site, server) not in self._has_started and any(self.data(site, server).glob("*"))
+        files = [self.file.with_suffix(".chain"), *self.founding_records()]
+        return has_founding(self.steward) and not has_old_data and not any(map(Path.exists, files))
+
+    def founding_records(self) -> list[Path]:
+        return [self.file.with_suffix(".founded"), self.folder(f"client-{OPERATOR}") / "cluster.founded"]
+
+    def found(self, *more: str) -> str:
+        """Runs `steward cluster found`, and returns what it says once the servers are admitted."""
+        self.needs_founding = False
+        command = [self.steward, "cluster", "found", "--cluster", str(self.file), *self._operator(),
+                   *(() if "--timeout" in more else ("--timeout", "120")), *more]
+        with subprocess.Popen(command, text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE) as process:
+            try:
+                while True:
+                    try:
+                        said, remarks = process.communicate(timeout=1)
+                        break
+                    except subprocess.TimeoutExpired:
+                        self.check_alive()
+            finally:
+                process.kill()
+        if process.returncode != 0:
+            raise ClusterError(f"steward cluster found ended with code {process.returncode}: "
+                               f"{remarks.strip()}")
+        return said
 
     def start_gateway(self, site, client, *more):
         """One more, with the key of this client and more arguments; its port."""

@@ -44,6 +44,7 @@ def start_steward(cluster: Cluster, relay: Relay) -> Entrances:
     cluster.make_keys()
     outer = {server: relay.expose(port, server[0]) for server, port in cluster.server_ports.items()}
     direct = cluster.file
+    cluster.needs_founding = False  # The relay must first know the servers.
     for site in range(SITES):
         text = direct.read_text()
         for server, port in cluster.server_ports.items():
@@ -55,6 +56,7 @@ def start_steward(cluster: Cluster, relay: Relay) -> Entrances:
         for index in range(cluster.servers_at(site)):
             relay.place(cluster.pid(site, index), site)
     cluster.file = direct
+    cluster.found()
     ports = [peers.wait_for_port("Steward", [port], peers.takes_writes)
              for port in cluster.gateway_ports]
     pids = [cluster.pid(*server) for server in cluster.live_servers()]
