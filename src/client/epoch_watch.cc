@@ -1,6 +1,7 @@
 #include "client/epoch_watch.h"
 
 #include <algorithm>
+#include <map>
 
 #include "common/probe.h"
 #include "wire/sessions.h"
@@ -58,11 +59,24 @@ bool EpochWatch::accepts(ServerId server) const {
   return chain_.current().number == 0 || level_.contains(server) || ahead_.contains(server);
 }
 
+bool EpochWatch::awaits_founding() const {
+  const ClusterConfig& config = chain_.current().config;
+  std::map<SiteId, std::uint32_t> voters;
+  for (const ServerId server : unfounded_) ++voters[server.site];
+  const auto sites = std::ranges::count_if(voters, [&config](const auto& entry) {
+    return entry.second >= config.sites[entry.first].quorums().one_correct();
+  });
+  return sites >= (config.cross_site_answers ? config.quorums().one_correct() : 1);
+}
+
 std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
                                                    const wire::ClientMessage& message) {
   const wire::QueryReply& reply = message.query_reply();
   if (reply.id() != wire::kEpochProbeId) return {};
   heard_of_.insert(from);
+  unfounded_.erase(from);
+  const bool votes = !chain_.current().config.sites[from.site].is_executor(from.server);
+  if (reply.awaits_founding() && votes && chain_.current().number == 0) unfounded_.insert(from);
   if (reply.epoch() < chain_.current().number) {
     steward::probe<"client refuses a server of an older epoch">();
     level_.erase(from);
@@ -81,6 +95,7 @@ std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
 }
 
 void EpochWatch::disconnected(ServerId server) {
+  unfounded_.erase(server);
   // A server that closes its connections may be entering the next epoch.
   if (level_.erase(server) + ahead_.erase(server) + behind_.erase(server) > 0) {
     heard_of_.erase(server);
@@ -95,6 +110,7 @@ std::vector<epochs::Member> EpochWatch::on_tick() {
   std::vector<epochs::Member> asked;
   asked.reserve(ahead_.size());
   for (const ServerId server : ahead_) asked.push_back(now.member(server));
+  ticks_unfounded_ = awaits_founding() ? ticks_unfounded_ + 1 : 0;
   const bool is_served = is_confirmed();
   if (is_in_doubt()) ++ticks_in_doubt_;
   if (is_served) ticks_in_doubt_ = 0;
@@ -116,6 +132,7 @@ bool EpochWatch::on_answer(const wire::ClientMessage& message) {
   level_.clear();
   behind_.clear();
   ahead_.clear();
+  unfounded_.clear();
   has_claimed_.clear();
   heard_of_.clear();
   ticks_in_doubt_ = 0;

@@ -40,6 +40,13 @@ class EpochWatch {
   // It has said that it is in an older epoch, so the host drops its answers.
   bool is_behind(ServerId server) const { return behind_.contains(server); }
 
+  // Whether servers that include a correct one say that the cluster awaits its founding. A server
+  // also says so until it has heard a used peer, so at each tick the host probes unfounded() again.
+  bool awaits_founding() const;
+  // It has been so at the last two ticks, by when an empty server has usually heard its peers.
+  bool has_long_awaited_founding() const { return ticks_unfounded_ >= 2 && awaits_founding(); }
+  const std::set<ServerId>& unfounded() const { return unfounded_; }
+
   // These two return the members that have to be sent question(), over connections of their own.
   [[nodiscard]] std::vector<epochs::Member> on_message(ServerId from,
                                                        const wire::ClientMessage& message);
@@ -57,9 +64,11 @@ class EpochWatch {
   std::set<ServerId> level_;  // have said that they are in this epoch
   std::set<ServerId> behind_;
   std::set<ServerId> ahead_;
+  std::set<ServerId> unfounded_;
   std::set<ServerId> has_claimed_;  // a later epoch, which renews the doubt once for each server
   std::set<ServerId> heard_of_;     // have answered a probe in this epoch, or could not be reached
   std::uint32_t ticks_in_doubt_ = 0;
+  std::uint32_t ticks_unfounded_ = 0;
   std::uint32_t ticks_since_question_ = 0;
   std::size_t turn_ = 0;
 };

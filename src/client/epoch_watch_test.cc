@@ -10,8 +10,9 @@ namespace {
 
 class EpochWatchTest : public ::testing::Test {
  protected:
-  std::size_t hear(ServerId from, std::uint32_t epoch) {
+  std::size_t hear(ServerId from, std::uint32_t epoch, bool awaits_founding = false) {
     wire::ClientMessage message;
+    message.mutable_query_reply()->set_awaits_founding(awaits_founding);
     message.mutable_query_reply()->set_id(wire::kEpochProbeId);
     message.mutable_query_reply()->set_epoch(epoch);
     return watch_.on_message(from, message).size();
@@ -102,6 +103,31 @@ TEST_F(EpochWatchTest, AcceptsNoAnswersFromAnOlderEpochHoweverLongItWaits) {
   EXPECT_TRUE(watch_.accepts({2, 0}));
   watch_.disconnected({2, 0});
   EXPECT_FALSE(watch_.accepts({2, 0}));
+}
+
+TEST_F(EpochWatchTest, BelievesThatTheFoundingIsAwaitedWhileACorrectServerSaysSo) {
+  hear({2, 0}, 0, true);
+  EXPECT_FALSE(watch_.awaits_founding());
+  hear({2, 1}, 0, true);
+  EXPECT_TRUE(watch_.awaits_founding());
+  (void)asked_within(1);
+  EXPECT_FALSE(watch_.has_long_awaited_founding());
+  (void)asked_within(1);
+  EXPECT_TRUE(watch_.has_long_awaited_founding());
+  hear({2, 1}, 0, false);
+  EXPECT_FALSE(watch_.has_long_awaited_founding());
+  EXPECT_FALSE(watch_.awaits_founding());
+  hear({2, 2}, 0, true);
+  watch_.disconnected({2, 0});
+  EXPECT_EQ(watch_.unfounded(), (std::set<ServerId>{{2, 2}}));
+}
+
+TEST_F(EpochWatchTest, AClusterWithALinkNeverAwaitsItsFounding) {
+  for (ServerIndex server = 0; server < 4; ++server) hear({2, server}, 0, true);
+  ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({0, 0})));
+  ASSERT_TRUE(watch_.on_answer(answer()));
+  for (ServerIndex server = 0; server < 4; ++server) hear({2, server}, 0, true);
+  EXPECT_FALSE(watch_.awaits_founding());
 }
 
 TEST_F(EpochWatchTest, FollowsItsSiteByName) {

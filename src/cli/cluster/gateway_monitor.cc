@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "process/monitor/counters.h"
+#include "wire/founding_advice.h"
 
 namespace steward::cli {
 
@@ -38,6 +39,9 @@ void GatewayMonitor::publish() {
   gateway_.measure(report.samples);
   backend_.measure(report.samples);
   if (!backend_.has_enough_servers()) report.why_not_ready = "is connected to too few servers";
+  if (backend_.awaits_founding()) {
+    report.why_not_ready = "waits for the founding of its cluster: " + wire::advise_founding();
+  }
   if (const Status& key = backend_.key_status(); !key) {
     report.why_not_ready = "is refused, because " + key.error().message;
   }

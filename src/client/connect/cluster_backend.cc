@@ -22,6 +22,7 @@
 #include "net/no_room.h"
 #include "protocol/epochs/disabled_clients.h"
 #include "protocol/epochs/peer_labels.h"
+#include "wire/founding_advice.h"
 #include "wire/pack.h"
 #include "wire/schema.h"
 #include "wire/server_label.h"
@@ -156,6 +157,7 @@ class ClusterBackend::Impl {
   void measure(metrics::Samples& samples) const;
   const ClusterBackendOptions& options() const { return options_; }
   bool has_enough_servers() const;
+  const client::EpochWatch& watch() const { return watch_; }
   const Status& key_status() const { return key_status_; }
 
  private:
@@ -179,6 +181,7 @@ class ClusterBackend::Impl {
   }
   void note_reach(ServerIndex server, bool reached, const std::string& reason);
   void note_lies();
+  void watch_founding();
   void on_frame(ServerIndex server, const Bytes& frame);
   void release_answers();
   void ask(const std::vector<epochs::Member>& members);
@@ -201,6 +204,7 @@ class ClusterBackend::Impl {
   net::Asker guest_asker_;  // for servers that refuse the client's key
   Status key_status_;
   bool was_admitted_ = false;
+  bool has_advised_founding_ = false;
   const std::shared_ptr<boost::asio::steady_timer> watch_timer_;
   std::map<ServerIndex, std::unique_ptr<net::ClientChannel>> channels_;
   std::map<client::TimerId, std::shared_ptr<boost::asio::steady_timer>> timers_;
@@ -321,8 +325,19 @@ void ClusterBackend::Impl::watch_later() {
         for (const auto& [server, held] : held_) {
           if (!watch_.accepts(servers_[server])) send({{server}, client::EpochWatch::probe()});
         }
+        watch_founding();
         watch_later();
       });
+}
+
+void ClusterBackend::Impl::watch_founding() {
+  const bool is_sure = watch_.has_long_awaited_founding();
+  if (is_sure && !has_advised_founding_) log::warning("{}", wire::unfounded_error().message);
+  has_advised_founding_ = is_sure;
+  for (ServerIndex server = 0; server < servers_.size(); ++server) {
+    if (watch_.unfounded().contains(servers_[server]))
+      send({{server}, client::EpochWatch::probe()});
+  }
 }
 
 // If every client opened a second connection in each new epoch, they could use up a server's room.
@@ -453,6 +468,8 @@ void ClusterBackend::Impl::complete(client::Completion completion) {
     const Error failure = completion.result.error();
     if (!key_status_) {
       completion.result = with_cause(failure, key_status_.error());
+    } else if (watch_.awaits_founding()) {
+      completion.result = Error{failure.code, wire::unfounded_error().message};
     } else if (!refusals_.empty() && !has_enough_servers()) {
       completion.result = Error{failure.code, failure.message + "; " + refusals_.begin()->second};
     }
@@ -566,6 +583,10 @@ const std::string& ClusterBackend::site_name() const {
   return impl_->options().config.sites.at(impl_->options().site).name;
 }
 bool ClusterBackend::has_enough_servers() const { return impl_->has_enough_servers(); }
+bool ClusterBackend::awaits_founding() const { return impl_->watch().awaits_founding(); }
+bool ClusterBackend::has_long_awaited_founding() const {
+  return impl_->watch().has_long_awaited_founding();
+}
 const Status& ClusterBackend::key_status() const { return impl_->key_status(); }
 
 }  // namespace steward::connect

@@ -64,6 +64,9 @@ class ClusterBackend : public Backend {
   const std::string& site_name() const;
   // Whether the connected servers are enough for an answer to be accepted.
   bool has_enough_servers() const;
+  // These two are those of client::EpochWatch.
+  bool awaits_founding() const;
+  bool has_long_awaited_founding() const;
   // Fails with kPermission once the chain has disabled the client's key. All requests then fail
   // with this error, except that an update which has been sent fails with kUnknown.
   const Status& key_status() const;
