@@ -132,6 +132,7 @@ struct Shared {
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;
   std::function<bool()> tries_quorum_reads = [] { return false; };  // as in connect::Backend
   std::function<bool()> reaches_cluster = [] { return true; };      // Servers answer reads.
+  std::function<bool()> awaits_founding = [] { return false; };
   bool refuses_pops = false;        // The gateway has begun to stop.
   std::optional<Instant> last_pop;  // when a client last got an element, which may be a job
   kv::SenderClock clock{host.random()};

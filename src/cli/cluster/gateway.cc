@@ -131,7 +131,10 @@ int run(const GatewayFlags& flags) {
   };
   auto backend = connect::ClusterBackend::open(context, std::move(options));
   if (!backend) return process::report(backend.error());
-  listen->reaches_cluster = [&backend] { return (*backend)->has_enough_servers(); };
+  listen->reaches_cluster = [&backend] {
+    return (*backend)->has_enough_servers() && !(*backend)->awaits_founding();
+  };
+  listen->awaits_founding = [&backend] { return (*backend)->has_long_awaited_founding(); };
   auto gateway = gateway::Gateway::listen(context, *listen, **backend);
   if (!gateway) return process::report(gateway.error());
   addresses = (*gateway)->addresses();

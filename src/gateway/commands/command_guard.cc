@@ -1,9 +1,11 @@
 #include "gateway/commands/command_guard.h"
 
 #include "gateway/commands/describe.h"
+#include "gateway/commands/replies.h"
 #include "gateway/login/logins.h"
 #include "service/commands/command_table.h"
 #include "service/messages/topic_limits.h"
+#include "wire/founding_advice.h"
 
 namespace steward::gateway {
 namespace {
@@ -75,6 +77,14 @@ std::optional<std::string> CommandGuard::check_queued() {
     if (auto error = check(one)) return error;
   }
   return std::nullopt;
+}
+
+std::optional<std::string> CommandGuard::check_founding(const ParsedCommand& parsed) const {
+  const CommandRow& row = parsed.row;
+  const bool needs_cluster =
+      row.local == nullptr || is_for_admins(*row.spec) || row.as<SubscriptionVerb>() != nullptr;
+  if (!needs_cluster || !shared_.awaits_founding()) return std::nullopt;
+  return error_text(wire::unfounded_error(), /*wrote=*/false);
 }
 
 bool CommandGuard::user_may_count_keys() const {

@@ -26,6 +26,9 @@ class CommandGuard {
   std::optional<std::string> check(const ParsedCommand& parsed);
   std::optional<std::string> check_queued();
 
+  // It returns an error for a command that would wait for the founding of the cluster.
+  std::optional<std::string> check_founding(const ParsedCommand& parsed) const;
+
   bool user_may_count_keys() const;
   bool gateway_may_count_keys() const;
 

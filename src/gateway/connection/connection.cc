@@ -226,6 +226,7 @@ void Connection::take(ParsedCommand parsed) {
     problem = "NOAUTH Authentication required.";
   }
   if (!problem && shared_.refuses_pops && is_pop(*row.spec)) problem = error_text(stops(), false);
+  if (!problem) problem = guard_.check_founding(parsed);
   is_held_ = problem && subscriber_.owes_replies();
   if (problem ? is_held_ : must_wait(parsed)) return backlog_.put_back(std::move(parsed));
   ++shared_.commands_processed;

@@ -105,6 +105,19 @@ TEST_F(ConnectionTest, InfoNeedsNoServersUnlessItAsksOnlyForTheirSections) {
   EXPECT_EQ(output(), "-CLUSTERDOWN no server\r\n");
 }
 
+TEST_F(ConnectionTest, UntilTheFoundingACommandThatNeedsTheClusterNamesTheRemedy) {
+  shared_.awaits_founding = [] { return true; };
+  for (const char* line : {"SET a 1\n", "GET a\n", "BLPOP a 0\n", "SUBSCRIBE a\n", "ACL LIST\n"}) {
+    EXPECT_FALSE(send(line).has_value()) << line;
+    EXPECT_TRUE(output().starts_with("-CLUSTERDOWN the cluster awaits its founding: run `steward"))
+        << line;
+  }
+  EXPECT_FALSE(send("PING\n").has_value());
+  EXPECT_EQ(output(), "+PONG\r\n");
+  shared_.awaits_founding = [] { return false; };
+  EXPECT_TRUE(send("SET a 1\n").has_value());
+}
+
 TEST(IsPop, HoldsForWhatWaitsOrTakesElementsAway) {
   std::set<std::string_view> pops;
   for (const kv::CommandSpec& spec : kv::commands()) {

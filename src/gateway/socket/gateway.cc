@@ -109,6 +109,7 @@ class ListeningGateway final : public Gateway {
     common_->shared.reaches_cluster = [this, is_connected = options.reaches_cluster] {
       return is_connected() && !common_->scheduler.are_queries_stalled(common_->now());
     };
+    common_->shared.awaits_founding = options.awaits_founding;
     common_->shared.request_deadline = options.request_deadline;
     common_->shared.subscribers.timeout = options.subscriber_timeout;
     common_->max_handshakes = options.max_handshakes;

@@ -39,6 +39,8 @@ struct GatewayOptions {
   Duration request_deadline = connect::kRequestDeadline;  // It should equal the backend's.
   // Whether the backend is connected to enough servers to get an answer.
   std::function<bool()> reaches_cluster = [] { return true; };
+  // While it holds, commands that need the cluster fail at once, and name the remedy.
+  std::function<bool()> awaits_founding = [] { return false; };
 };
 
 class Gateway {
