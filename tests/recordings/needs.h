@@ -98,6 +98,7 @@ inline constexpr Need kNeeds[] = {
     {"restore of chosen rules", Feature::kExplicitRules},
     {"titles", Feature::kFaithfulTitles},
     {"unprintable rule", Feature::kFaithfulTitles, Difference::kCheckpoint},
+    {"change", Feature::kTickets},
 };
 
 }  // namespace steward::recordings

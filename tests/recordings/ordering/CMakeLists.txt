@@ -1,5 +1,5 @@
-# Recorded inputs of logical machines, stores and key files, which need the gates in features.h.
-set(_recording_deps steward_admission steward_config PkgConfig::libzstd)
+# Recorded inputs of logical machines, leaders and key files, which need the gates in features.h.
+set(_recording_deps steward_ordering steward_config PkgConfig::libzstd)
 steward_test(ordering_recordings
   SOURCES ordering_recordings_test.cc recording.cc
   DEPS ${_recording_deps} HEADERS wire JOINED)

@@ -1,5 +1,5 @@
 // The features that decide a replay outside the execution of updates: in a site's logical machine,
-// in a cluster id, or in the quarantine of an old epoch. Each has a recording in this folder that
+// in a cluster id, or in the first batch of an epoch. Each has a recording in this folder that
 // needs its gate.
 #pragma once
 
@@ -36,6 +36,7 @@ inline constexpr std::array kFeaturesOfOrdering = {
     Feature::kSilentSources,
     Feature::kRequestedViewProof,
     Feature::kPlainStatus,
+    Feature::kTickets,
 };
 
 }  // namespace steward

@@ -33,7 +33,7 @@ const std::map<Feature, std::string> kRecordingOf = {
     {Feature::kBoundedOvertaking, "0.5/overtaking-6"},
     {Feature::kPace, "0.5/late-update-of-third-site-7"},
     {Feature::kBacklog, "0.5/fetch-7"},
-    {Feature::kOpeningBatch, "0.5/copy-7"},
+    {Feature::kOpeningBatch, "0.5/first-proposal-7"},
     {Feature::kLargerProposals, "0.5/outstanding-bytes-7"},
     {Feature::kPostponedRepeats, "0.5/many-sites-8"},
     {Feature::kJointViewChanges, "0.5/silent-leader-site-8"},
@@ -45,6 +45,7 @@ const std::map<Feature, std::string> kRecordingOf = {
     {Feature::kSilentSources, "0.5/fetch-8"},
     {Feature::kRequestedViewProof, "0.5/fetch-across-views-9"},
     {Feature::kPlainStatus, "0.5/packed-status-9"},
+    {Feature::kTickets, "0.5/first-proposal-9"},
 };
 
 // Returns the number of the first step that has another outcome than the recorded one.

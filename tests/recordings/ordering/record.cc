@@ -21,7 +21,6 @@
 #include "protocol/site/testing/sites.h"
 #include "protocol/site/wide_status.h"
 #include "recording.h"
-#include "server/step/store_layout.h"
 #include "steward/cluster_config.h"
 
 namespace steward::recordings {
@@ -312,32 +311,18 @@ Steps renewal_during_change(std::uint32_t version) {
   return site.steps();
 }
 
-// --- stores and key files
+// --- epochs and key files
 
-// The store has run. If it is `contradicted`, its site has been found to have forgotten promises.
-Steps start_on_copy(std::uint32_t version, bool contradicted) {
-  ClusterConfig config = cluster_of(3);
-  config.epoch_recovery = true;
-  Script server(config, version, 0);
-  storage::WriteBatch batch;
-  wire::OwnLife life;
-  life.mutable_life()->set_incarnation(1);
-  step::layout::put_own_life(life, batch);
-  wire::Quarantine record;
-  record.set_reason(wire::QUARANTINE_CONTRADICTED);
-  if (contradicted) step::layout::put_quarantine(record, batch);
-  for (const auto& [key, value] : batch.puts) {
-    Bytes pair;
-    append_framed(pair, key);
-    append_framed(pair, value.value_or(Bytes()));
-    server.add(Input::kStoredPair, pair);
-  }
-  server.add(Input::kDeclaredCopy);
-  return server.steps();
+Steps first_proposal(std::uint32_t version) {
+  const std::string file =
+      "recovery = \"epoch\"\n" + to_toml(cluster_of(3, WideProtocol::kSteward));
+  Steps steps = {{Input::kClusterFile, file, {}},
+                 {Input::kVersion, std::to_string(version), {}},
+                 {Input::kFirstUpdate, update(1), {}}};
+  InputPlayer player;
+  for (Step& step : steps) step.outcome = player.play(step.input, step.bytes);
+  return steps;
 }
-
-Steps copy(std::uint32_t version) { return start_on_copy(version, false); }
-Steps contradicted_copy(std::uint32_t version) { return start_on_copy(version, true); }
 
 Steps cluster_id(const std::string& cluster_pub) {
   std::ifstream file(cluster_pub);
@@ -366,16 +351,16 @@ void record_all(const std::string& folder, const std::string& oldest_cluster_pub
   record("late-update-of-third-site", late_update_of_third_site, 7);
   record("outstanding-bytes", outstanding_bytes, 7);
   record("fetch", fetch, 7);
-  record("copy", copy, 7);
+  record("first-proposal", first_proposal, 7);
   record("many-sites", many_sites, 8);
   record("late-vote", late_vote, 8);
   record("resignation", resignation, 8);
   record("silent-leader-site", silent_leader_site, 8);
   record("fetch", fetch, 8);
   record("renewal-during-change", renewal_during_change, 8);
-  record("contradicted-copy", contradicted_copy, 8);
   record("packed-status", packed_status, 9);
   record("fetch-across-views", fetch_across_views, 9);
+  record("first-proposal", first_proposal, 9);
   write_recording(folder + "/cluster-id-0.zst", cluster_id(oldest_cluster_pub));
 }
 

@@ -12,5 +12,5 @@ trap 'rm -rf "$work"' EXIT
 "${CXX:-g++}" -std=c++20 -I"$1/include" -I"$1/src" -isystem "$build/generated" \
   "$here/record.cc" "$here/recording.cc" -o "$work/record" \
   -Wl,--start-group $(find "$build" -name 'libsteward_*.a') -Wl,--end-group \
-  $(pkg-config --cflags --libs protobuf-lite libsodium libcrypto libzstd fmt spdlog tomlplusplus)
+  $(pkg-config --cflags --libs protobuf-lite libsodium libcrypto libzstd fmt spdlog tomlplusplus gtest)
 "$work/record" "$3" "$2"

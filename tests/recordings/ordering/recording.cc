@@ -13,11 +13,11 @@
 #include "config/cluster_file.h"
 #include "crypto/ideal.h"
 #include "crypto/key_files.h"
-#include "protocol/epochs/testing/changing_cluster.h"
-#include "server/replica/epoch/epoch_exchange.h"
-#include "server/replica/epoch/quarantine.h"
+#include "server/ordering/ordering.h"
+#include "server/ordering/testing/part_test.h"
 #include "server/step/outbox.h"
 #include "server/step/store_layout.h"
+#include "storage/testing/memory_store.h"
 
 namespace steward::recordings {
 namespace {
@@ -120,13 +120,8 @@ Bytes InputPlayer::play(Input input, const Bytes& bytes) {
     case Input::kPendingChange:
       service_.begin_change();
       break;
-    case Input::kStoredPair: {
-      ByteReader in(bytes);
-      store_.pairs.insert({Bytes(in.framed()), Bytes(in.framed())});
-      break;
-    }
-    case Input::kDeclaredCopy:
-      return start_on_copy();
+    case Input::kFirstUpdate:
+      return propose_first(bytes);
     case Input::kClusterKeys:
       return id_of_cluster(bytes);
   }
@@ -157,21 +152,31 @@ Bytes InputPlayer::execute(const Bytes& batch) {
   return crypto::sha256(state).str();
 }
 
-// The quarantine reads no key, so any cluster whose epoch began with this version serves.
-Bytes InputPlayer::start_on_copy() {
-  constexpr ServerId kSelf{0, 0};
-  epochs::ChangingCluster cluster(3, service_.rules());
-  const ordering::EpochConfig epoch{config_, kSelf, cluster.now().keys, {}, 1};
-  step::Outbox box(kSelf, epoch.site().servers.size());
-  replica::EpochExchange exchange(cluster.chain(), cluster.now().member(kSelf), nullptr, box);
-  replica::Quarantine quarantine(epoch, exchange, box);
-  quarantine.open(step::layout::load(store_).value(), /*restored=*/true,
-                  std::make_shared<replica::ProcessMemory>());
-  quarantine.start();
-  STEWARD_CHECK(store_.write(box.output().write, true).ok());
-  Bytes state = quarantine.holds() ? "held" : "free";
-  append_pairs(state, store_.pairs);
-  return crypto::sha256(state).str();
+// Returns the digest of the records that the leader writes for sequence number 1.
+Bytes InputPlayer::propose_first(const Bytes& update) {
+  constexpr ServerId kLeader{0, 0};
+  const site::testing::Keys keys = site::testing::make_keys(config_);
+  auto directory = std::make_shared<crypto::KeyDirectory>(*keys.directory);
+  directory->rules = service_.rules().number();
+  const ordering::EpochConfig epoch{config_, kLeader, directory, keys.domain, 1};
+  step::Outbox box(kLeader, epoch.site().servers.size());
+  ordering::FakeState state;
+  state.application.set_rules(directory->rules);
+  const auto leader =
+      ordering::Ordering::open(epoch, {keys.shares[0][0]}, {}, state.all(), box).value();
+  leader->replay();
+  leader->start(std::nullopt);
+  STEWARD_CHECK(leader->submit({keys.client->public_key(), 1, 1, update}));
+  leader->finish_step();
+  storage::testing::MemoryStore store;
+  STEWARD_CHECK(store.write(box.output().write, true).ok());
+  const step::layout::Stored stored = step::layout::load(store).value();
+  Bytes log;
+  for (const agreement::Record& record : stored.records) {
+    if (record.sequence == 1) append_framed(log, record.data);
+  }
+  STEWARD_CHECK(!log.empty());
+  return crypto::sha256(log).str();
 }
 
 }  // namespace steward::recordings

@@ -21,7 +21,6 @@
 #include "protocol/site/logical_machine.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
-#include "storage/testing/memory_store.h"
 #include "wire/batch.h"
 
 namespace steward::recordings {
@@ -34,9 +33,9 @@ enum class Input : std::uint8_t {
   kEvents = 4,         // The machine executes this encoded batch.
   kExpiredUpdate = 5,  // The session of this signed update has expired.
   kPendingChange = 6,  // Operators have proposed a change of the configuration.
-  kStoredPair = 7,     // A server's store holds this framed key and value.
-  kDeclaredCopy = 8,   // The server starts on that store, which an operator declares a copy.
   kClusterKeys = 9,    // This cluster.pub is loaded.
+  kFirstUpdate =
+      10,  // The first leader of an epoch of the Steward protocol gets this signed update.
 };
 
 struct Step {
@@ -90,13 +89,12 @@ class InputPlayer {
  private:
   void begin_machine(SiteId site);
   Bytes execute(const Bytes& batch);
-  Bytes start_on_copy();
+  Bytes propose_first(const Bytes& update);
 
   ClusterConfig config_;
   HashedService service_;
   std::unique_ptr<site::LogicalMachine> machine_;
   std::map<PageKey, std::optional<Bytes>> pages_;
-  storage::testing::MemoryStore store_;
 };
 
 }  // namespace steward::recordings
