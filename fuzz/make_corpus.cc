@@ -249,6 +249,17 @@ void make_server(const fs::path& root) {
   for (Sequence n = 1; n <= 5; ++n) run += one(0) + framed(proposal(n)) + one(5) + one(13);
   folder.add("ordering", run);
   folder.add("restart", run + one(7) + one(0) + framed(proposal(6)));
+  // On an empty disk, the second opening asks, and the liar completes the quorum of witnesses.
+  Bytes lost = run + one(0xff) + one(5) + one(13) + one(21) + one(29);
+  wire::Introduction said;
+  said.mutable_founding()->add_tickets()->set_token(1);
+  lost += one(0) + framed(envelope(wire::KIND_INTRODUCTION, said));
+  said.mutable_quarantine_answer()->set_nonce(2);
+  said.mutable_quarantine_answer()->set_is_witness(true);
+  lost += one(0) + framed(envelope(wire::KIND_INTRODUCTION, said)) + one(5);
+  said.mutable_answer()->set_nonce(3);
+  said.mutable_answer()->set_votes(true);
+  folder.add("empty_disk", lost + one(0) + framed(envelope(wire::KIND_INTRODUCTION, said)) + run);
   // Both liars send each message of pace. Then timers fire, and server 1.3 agrees to leave too.
   Bytes paced = one(0) + framed(proposal(1));
   for (const auto& [name, bytes] : pace_frames()) {

@@ -1,14 +1,17 @@
 // server/replica/server.h, whole: a server of a site whose leader lies, in a cluster whose leader
 // site lies, and its two honest neighbours, which vote as it does and give right signature shares.
-// The input says what the liars and clients send, which timers fire and when the server restarts.
-// Whatever comes, its invariants hold and its state is never asked to go back.
+// The input says what the liars and clients send, which timers fire and when the server restarts,
+// on its own disk or an empty one. Whatever comes, its invariants hold and its state is never asked
+// to go back.
 #include <algorithm>
 #include <deque>
 #include <map>
 
 #include "fuzz/hostile_peer.h"
 #include "fuzz/input.h"
+#include "server/replica/epoch/store_admission.h"
 #include "server/replica/server.h"
+#include "server/replica/testing/founded_store.h"
 #include "service/store/kv_store.h"
 #include "storage/testing/memory_store.h"
 #include "wire/client.pb.h"
@@ -22,6 +25,7 @@ namespace {
 constexpr kv::HashKey kHashKey{7};
 constexpr std::size_t kMaxOperations = 64;
 constexpr std::size_t kMaxDeliveries = 256;  // after one operation
+constexpr std::uint8_t kLoseDisk = 0xff;
 constexpr ServerIndex kHonest[] = {1, 3};
 
 const fuzz::HostilePeer& liars() {
@@ -47,13 +51,22 @@ Bytes unsigned_answer(const step::Outgoing& sent) {
   if (question.has_hello()) {
     answer.mutable_answer()->set_nonce(question.hello().life().nonce());
     *answer.mutable_answer()->mutable_known() = question.hello().life();
+    answer.mutable_answer()->set_votes(true);
+  }
+  if (question.has_quarantine_question()) {
+    answer.mutable_quarantine_answer()->set_nonce(question.quarantine_question().nonce());
+    answer.mutable_quarantine_answer()->set_is_witness(true);
+    answer.mutable_quarantine_answer()->set_is_admitted(true);
   }
   return answer.SerializeAsString();
 }
 
-class Run {
+class FuzzedServer {
  public:
-  Run() : verifier_(liars().config(), liars().keys().directory, fuzz::kSelf) { open(); }
+  FuzzedServer() : verifier_(liars().config(), liars().keys().directory, fuzz::kSelf) {
+    open();
+    STEWARD_CHECK(!server_->status().has_quarantine());
+  }
 
   void operate(fuzz::Input& in) {
     const std::uint8_t what = in.u8();
@@ -76,9 +89,12 @@ class Run {
         from_server({what / 8U % 4, what / 32U % 4}, Bytes(in.framed()));
         break;
       default:
+        if (what == kLoseDisk) disk_.pairs.clear();
+        memory_ = std::make_shared<ProcessMemory>();
         open();
     }
     for (std::size_t left = kMaxDeliveries; left > 0 && !waiting_.empty(); --left) deliver();
+    if (must_reopen_) open();
     STEWARD_CHECK(server_->executed() >= executed_);
     executed_ = server_->executed();
     (void)server_->status();
@@ -87,18 +103,29 @@ class Run {
  private:
   // From the disk, as after a crash in which nothing written was lost.
   void open() {
-    auto server = Server::open({liars().config(), fuzz::kSelf, liars().keys().directory, share_,
-                                std::make_unique<kv::KvStore>(kHashKey)},
-                               disk_);
+    Server::Options options{liars().config(),
+                            fuzz::kSelf,
+                            liars().keys().directory,
+                            share_,
+                            std::make_unique<kv::KvStore>(kHashKey),
+                            ++openings_};
+    const Bytes identity = liars().keys().servers.at(fuzz::kSelf)->public_key();
+    options.chain =
+        prepare_store(disk_, {options.config, options.keys}, identity, ~openings_, *memory_)
+            .value();
+    options.memory = memory_;
+    auto server = Server::open(std::move(options), disk_);
     STEWARD_CHECK(server.ok());
     server_ = std::move(*server);
     waiting_.clear();
     timers_.clear();
+    must_reopen_ = false;
     executed_ = 0;  // since the last snapshot is executed again
     take(server_->start());
   }
 
   void step(Input input) {
+    if (must_reopen_) return;
     step::Output output = server_->step(std::move(input), now_ += 1ms);
     server_->check_invariants();
     take(std::move(output));
@@ -106,6 +133,7 @@ class Run {
 
   void take(step::Output output) {
     STEWARD_CHECK(disk_.write(output.write, output.sync).ok());
+    must_reopen_ = output.then == step::Then::kReopen;
     for (const step::TimerChange& change : output.timers) {
       if (change.after) {
         timers_[change.timer] = now_ + *change.after;
@@ -201,7 +229,10 @@ class Run {
 
   const verify::Verifier verifier_;
   storage::testing::MemoryStore disk_;
+  std::shared_ptr<ProcessMemory> memory_ = replica::testing::skip_founding(disk_);
   std::unique_ptr<Server> server_;
+  bool must_reopen_ = false;
+  std::uint64_t openings_ = 0;
   Duration now_{0};
   std::deque<step::Outgoing> waiting_;
   std::map<step::TimerId, Duration> timers_;  // Each has the time at which it is due.
@@ -214,7 +245,7 @@ class Run {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   fuzz::Input in(data, size);
-  Run run;
+  FuzzedServer run;
   for (std::size_t i = 0; !in.empty() && i < kMaxOperations; ++i) run.operate(in);
   return 0;
 }
