@@ -28,6 +28,7 @@ class Forgetting {
         servers_(size.peers) {
     // Nobody is gone for good, so all can be waited for.
     site_.patience = Duration::max();
+    if (size.by_reach) site_.least_reach = {0, stable_};
     for (ServerIndex server = 0; server < size.peers; ++server) start(server);
   }
 
@@ -153,7 +154,6 @@ class Forgetting {
       EXPECT_TRUE(one.ever || !told) << "server " << server << " forgot nothing";
       if (!site_.at(server).voting()) continue;
       EXPECT_TRUE(told || one.known >= one.heard) << "server " << server << " forgot";
-      if (size_.by_reach) site_.extend(server, 0, stable_);
       one.known = one.heard;
       one.lost = site_.lost(server);
       one.exchanged = false;

@@ -164,6 +164,7 @@ class Site {
   const Quorums& quorums() const { return quorums_; }
 
   Duration patience = kPatience;
+  Readmission::Reach least_reach;  // Each server asks for it after a step, unless it recovers.
   std::set<std::pair<ServerIndex, ServerIndex>> cut;
   std::set<ServerIndex> liars;
   std::function<wire::HelloAnswer(const wire::Hello&)> lie;
@@ -196,6 +197,9 @@ class Site {
     servers_[server].lost += actions.memory_lost ? 1 : 0;
     for (const auto& [peer, birth] : actions.reborn) servers_[server].reborn[peer] = birth.since;
     for (const auto& [to, message] : actions.sends) under_way_.push_back({server, to, message});
+    if (state(server) != Readmission::State::kLearning && !at(server).asked().covers(least_reach)) {
+      extend(server, least_reach.view, least_reach.sequence);
+    }
   }
 
   const Quorums quorums_;
