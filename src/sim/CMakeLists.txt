@@ -11,10 +11,10 @@ steward_library(sim
     run.cc seeds.cc shorten.cc checks/site_checker.cc workloads/site_clients.cc
     attacks/steady_attack.cc checks/steward_words.cc story.cc swarm.cc cluster/testbed.cc world.cc
     faults/lost_voter.cc workloads/grown_cluster.cc feature_pairs.cc faults/initial_damage.cc
-    cluster/client_pool.cc cluster/cluster.cc attacks/corruption.cc faults/disk_faults.cc
+    cluster/client_pool.cc cluster/cluster.cc attacks/corruption.cc
     cluster/epoch_driver.cc faults/fault_injector.cc cluster/supervisor.cc
     attacks/attacks_pace.cc checks/pace_bound.cc checks/convict_check.cc checks/upgrade_check.cc
-    attacks/attacks_quarantine.cc faults/lost_site.cc faults/restored_cluster.cc
+    attacks/attacks_quarantine.cc faults/restored_cluster.cc
     cluster/transport.cc attacks/body_attacks.cc workloads/bulk_writers.cc
     attacks/attacks_messages.cc checks/naive_rules.cc checks/naive_store.cc
     checks/subscriber_check.cc workloads/confined_writer.cc workloads/follower_host.cc
@@ -29,7 +29,8 @@ steward_library(sim
     gateways/redis_subscriber.cc gateways/redis_user.cc gateways/redis_writer.cc
     gateways/resp_reader.cc gateways/site_backend.cc gateways/socket.cc gateways/virtual_host.cc
     gateways/scripted_connection.cc gateways/worker_crew.cc gateways/hasty_publisher.cc
-    chosen_mechanism.cc supported_range.cc
+    chosen_mechanism.cc supported_range.cc checks/vote_check.cc cluster/stores.cc
+    faults/disk_faults.cc faults/lost_site.cc faults/disaster.cc workloads/founding.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage
     steward_gateway steward_bodies steward_config steward_crypto steward_common HEADERS wire JOINED)
 steward_fail_on_violations(steward_sim)
@@ -45,6 +46,7 @@ steward_test(sim
     checks/reference_test.cc testing/violations_test.cc budget_test.cc profile_test.cc checks/answer_bound_test.cc
     faults/lost_voter_test.cc checks/failover_bound_test.cc gateways/gateway_pool_test.cc
     gateways/job_records_test.cc gateways/quorum_read_test.cc supported_range_test.cc
+    faults/disaster_test.cc workloads/founding_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes
     MissedBound.LateWritesAndVotesMustStillCome)

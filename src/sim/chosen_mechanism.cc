@@ -25,7 +25,6 @@ constexpr auto kDrawsThatChangeSettings = std::to_array<std::string_view>({
     "short wide checkpoint intervals",
     "small limits of admission",
     "small links",
-    "strict recovery",
     "the unoptimised form",
 });
 

@@ -25,18 +25,6 @@ inline bool site_tolerates(const SiteConfig& site, bool are_executors, std::size
   return faulty <= (are_executors ? site.executor_faults : site.faults);
 }
 
-// Bound f: up to f servers that lose their disks recover within their site, and so count among its
-// faulty ones. Only a loss of more than f keeps the whole site in quarantine.
-inline bool site_survives_loss(const SiteConfig& site, std::size_t lost, std::size_t other_faulty) {
-  return lost == 0 || lost > site.faults || lost + other_faulty <= site.faults;
-}
-
-// Bound f: a server that is wiped in its first quarantine has nothing to forget, and only starts
-// late.
-inline bool loss_is_late_start(bool is_in_first_quarantine, bool is_declared_copy) {
-  return is_in_first_quarantine && !is_declared_copy;
-}
-
 // Bound f: a run with Byzantine servers may have f of them in each site. It therefore gets no
 // lasting fault, no lost voter, no wrong clock and no lost key share.
 inline bool has_room_for_lasting_fault(bool has_byzantine_servers) {
@@ -67,9 +55,9 @@ inline bool cluster_tolerates_site_loss(const ClusterConfig& config, std::size_t
 
 // Bounds f and F: if one server loses its key share while another still recovers, their site cannot
 // sign and counts among the F. The Steward protocol needs a majority of sites to recover the share,
-// so this loss waits for the other server if the run has lost another site.
-inline bool share_loss_waits_for_site(const ClusterConfig& config, bool is_another_lost) {
-  return config.wide == WideProtocol::kSteward && is_another_lost;
+// so this loss waits for the other server if the run has lost any site.
+inline bool share_loss_waits_for_site(const ClusterConfig& config, bool is_any_lost) {
+  return config.wide == WideProtocol::kSteward && is_any_lost;
 }
 
 // Bound F: what a site takes from its links and acknowledges is not checked between the loss of its
@@ -95,50 +83,51 @@ inline Duration time_to_fetch(const ClusterConfig& config, std::uint64_t state_b
   return 1ms * static_cast<std::int64_t>(state_bytes / bytes_per_ms);
 }
 
-// --- Known gaps of safety
+// --- What no protocol can notice (docs/protocols/state-loss.md#limits)
 
-// "Some disk copies go undetected" and "One surviving disk can roll a rebuilt site back". Unless it
-// goes into quarantine at once, a site therefore loses all its disks or at most f, its copies are
-// from one moment and lack this many batches, and none of its servers is Byzantine.
+// An undeclared copy is confirmed if k peers do not know better. Such peers have gone back with it,
+// are Byzantine, or have recorded none of the votes that it lacks. One such copy counts among the f
+// of a PBFT site. The operator declares any other, unless the other sites expose its whole site.
+inline bool copy_is_exposed(const Quorums& site, std::size_t confirming_peers) {
+  return confirming_peers < site.knowers();
+}
+inline bool must_declare_copy_of_server(const SiteConfig& site, bool is_exposed) {
+  return !site.quorums().byzantine && !is_exposed;
+}
+
+// The same holds among sites. A site asks the others only if too few of its servers can assure the
+// rest that it has kept running, and a Byzantine server could also divide its copies.
+inline bool site_is_exposed(const ClusterConfig& config, std::size_t confirming_sites) {
+  return config.site_faults > 0 && confirming_sites < config.quorums().knowers();
+}
+inline bool site_asks_others(const SiteConfig& site, std::size_t byzantine_servers,
+                             std::size_t running_servers) {
+  return byzantine_servers == 0 && running_servers < site.quorums().one_correct();
+}
+
+// The other sites know better once a quorum of a site has executed so many batches since its copy.
 inline constexpr Sequence kNoticeableBatches = 4;
 inline bool loss_is_noticed(const SiteConfig& site, std::size_t byzantine_servers,
                             std::size_t servers_beyond_copy) {
-  return byzantine_servers == 0 && servers_beyond_copy >= site.quorums().quorum();
+  return site_asks_others(site, byzantine_servers, 0) &&
+         servers_beyond_copy >= site.quorums().quorum();
 }
 
-// "One surviving disk can roll a rebuilt site back": a cluster that has grown from one site has no
-// epoch recovery, so its first site is rebuilt only if none of its servers was Byzantine.
-inline bool may_rebuild_first_site(bool had_byzantine_server) { return !had_byzantine_server; }
+// A quorum that has gone back together orders its site's start event before any other site can
+// contradict it. That forks the site's own order for the rest of the epoch, but no update's.
+inline bool own_order_is_checked(bool has_site_gone_back) { return !has_site_gone_back; }
 
-// The same gap remains under epoch recovery for a site of which too few others have heard in this
-// epoch. It skips quarantine, so the checker forgets what it has said, and the operator readmits it
-// unless all its correct servers vote. Under the Steward protocol, an executed batch ends that.
-inline bool may_count_as_new(const ClusterConfig& config, std::size_t listening_sites,
-                             bool has_epoch_executed) {
-  if (config.wide == WideProtocol::kSteward) return !has_epoch_executed;
-  return config.sites.size() - 1 - listening_sites >= config.quorums().knowers();
-}
-inline bool unheard_site_needs_readmission(bool do_all_vote) { return !do_all_vote; }
-
-// "An undeclared restore can fork history": the operator declares the copy of a server that cannot
-// be Byzantine, and that of a site unless recovery is strict. Strict recovery would cover such a
-// server too, which seeds leave untested.
-inline bool must_declare_copy_of_server(const SiteConfig& site) {
-  return !site.quorums().byzantine;
-}
-inline bool must_declare_copy_of_site(const ClusterConfig& /*config*/) { return false; }
-
-// "Some disk copies go undetected": nobody can expose a server's copy that lacks only votes which
-// never arrived. Such votes had no effect, so the checker forgets them too.
+// Nobody can expose a server's copy that lacks only votes which never arrived. Such votes had no
+// effect, so the checker forgets them too.
 inline bool forgets_votes_since_copy(bool was_any_heard) { return !was_any_heard; }
 
-// The same gap: a copy that is exposed late drops the view change that it had begun meanwhile.
+// A copy that is exposed late drops the view change that it had begun meanwhile.
 inline bool may_drop_view_change(bool is_copy, bool votes) { return is_copy && !votes; }
 
-// "A site that once was the whole cluster": it may execute updates in epoch 0 again, so the checker
-// does not believe it. No client may accept their results.
-inline bool rebuilt_first_site_may_run_alone(bool key_folders_have_chain) {
-  return !key_folders_have_chain;
+// A cluster that has lost every disk looks new, and only the operator's record of the first
+// founding prevents a second one.
+inline bool second_founding_may_list(std::size_t wiped_stores, std::size_t voters) {
+  return wiped_stores < voters;
 }
 
 // --- Known gaps of membership
@@ -151,8 +140,12 @@ inline bool need_not_retire(bool is_executor, bool is_site_removed) {
 }
 inline bool gets_chain_from_operator(bool knows_a_member) { return !knows_a_member; }
 
-// "A readmitted site can lack a key share", so it loses no other until it has recovered that one.
-inline bool share_loss_waits_for_shares(bool site_has_lost_disks) { return site_has_lost_disks; }
+// A link admits no joining server whose ticket it lacks, and no server at all that has missed a
+// link from before tickets. Otherwise the operator readmits only a site that has lost its disks, so
+// that a run fails if any other stays in quarantine.
+inline bool unlisted_store_needs_admission(bool joins, bool is_old_link) {
+  return joins || is_old_link;
+}
 
 // "A change fails on a very slow cluster". The operator waits no longer for a site than the command
 // does, but then repeats the step.
@@ -214,10 +207,6 @@ inline bool may_stay_behind(const ClusterConfig& config, Rules own, std::size_t 
          (discards_quickly || update_bytes >= kLinkFillingBytes);
 }
 
-// "A site that starts late needs a readmission". Otherwise the operator readmits only a site
-// that has lost its disks, so that a run fails if any other stays in quarantine.
-inline bool late_site_needs_readmission(const ClusterConfig& /*config*/) { return false; }
-
 // --- Limits of the simulator. The product has to bear these cases, but seeds do not test them.
 
 // A site that has lost its disks may still count among the F, so no other site stays cut off in the
@@ -231,8 +220,7 @@ inline bool acknowledgements_are_compared(bool has_lost_memory) { return !has_lo
 
 // A server that joins while it is absent counts among the f, and only its quarantine lets the
 // simulator see when that ends.
-inline bool joining_server_may_be_absent(const ClusterConfig& /*config*/,
-                                         bool site_has_faulty_server) {
+inline bool joining_server_may_be_absent(bool site_has_faulty_server) {
   return !site_has_faulty_server;
 }
 

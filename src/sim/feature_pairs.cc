@@ -48,11 +48,6 @@ bool has_large_values(const RunFacts& run) {
   return run.drawn.world.workload.payload_bytes >= 4 << 10;
 }
 
-// The checker also distrusts the correct servers of a first site that is rebuilt without its chain.
-bool has_attacking_server(const RunFacts& run) {
-  return run.report.has_lying_server && !run.report.byzantine.empty();
-}
-
 // Each role has a probe with such a name.
 bool has_replaced_slow_holder(const RunFacts& run) {
   return std::ranges::any_of(run.probes, [](const auto& probe) {
@@ -63,7 +58,7 @@ bool has_replaced_slow_holder(const RunFacts& run) {
 
 bool has_lost_site(const RunFacts& run) {
   return reached_probe("whole site loses its disks")(run) ||
-         reached_probe("site loses more than f disks under epoch recovery")(run);
+         reached_probe("site loses more than f disks")(run);
 }
 
 bool has_backlog(const RunFacts& run) {
@@ -92,7 +87,7 @@ std::vector<PairedFeature> paired_features() {
        [](const RunFacts& run) { return run.drawn.config.accountability.enabled; }},
       {"start of the graph", reached_probe("graph started in a running cluster")},
       {"stop of the graph", reached_probe("graph stopped in a running cluster")},
-      {"strict recovery", drew_mechanism("strict recovery")},
+      {"founding", reached_probe("founding admits a store")},
       {"change of the configuration", reached_probe("store enters a new epoch")},
       {"several operators", reached_probe("several operators agree on a change or a withdrawal")},
       {"absence at the finish",
@@ -121,7 +116,7 @@ std::vector<PairedFeature> paired_features() {
       {"overload", reached_probe("overload ends with its load")},
       {"expired sessions", reached_probe("session expired")},
       {"bad client", [](const RunFacts& run) { return run.drawn.world.bad_clients > 0; }},
-      {"Byzantine server", has_attacking_server},
+      {"Byzantine server", [](const RunFacts& run) { return run.report.has_lying_server; }},
       {"ignored convict", reached_probe("message of a convict dropped")},
       {"Byzantine first site", [](const RunFacts& run) { return run.report.first_site_lies; }},
       {"cut-off first site", drew_mechanism("the first site is cut off")},
@@ -139,7 +134,7 @@ std::vector<PairedFeature> paired_features() {
       {"lost site", has_lost_site},
       {"replacement by pace", has_replaced_slow_holder},
       {"backlog", has_backlog},
-      {"epoch recovery", drew_mechanism("recovery by epochs")},
+      {"loss of any disks", reached_probe("any disks are lost at once")},
   };
 }
 

@@ -16,6 +16,7 @@
 #include "sim/checks/pace_bound.h"
 #include "sim/exemptions.h"
 #include "sim/faults/bad_days.h"
+#include "sim/faults/disaster.h"
 #include "sim/faults/initial_damage.h"
 #include "sim/faults/lost_site.h"
 #include "sim/faults/missed_installation.h"
@@ -23,6 +24,7 @@
 #include "sim/supported_range.h"
 #include "sim/swarm.h"
 #include "sim/workloads/bulk_writers.h"
+#include "sim/workloads/founding.h"
 
 namespace steward::sim {
 namespace {
@@ -83,8 +85,8 @@ bool may_readmit(const World& world) {
 
 void lose_share_within_bounds(World& world, ServerId server, Duration bound) {
   const std::optional<SiteId> lost = world.disk_faults().lost_site();
-  const bool waits = exemptions::share_loss_waits_for_site(world.chain().current().config,
-                                                           lost && lost != server.site);
+  const bool waits =
+      exemptions::share_loss_waits_for_site(world.chain().current().config, lost.has_value());
   if (waits && !demand_votes_in(world, server.site, bound)) return;
   demand_share_recovery(world, server, bound);
 }
@@ -142,7 +144,9 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
   if (drawn.initial_damage && begins("damaged initial state")) {
     demand_repair_after_change(world, *drawn.initial_damage, bound);
   }
-  if (drawn.revival && begins("restored cluster")) demand_revival(world, *drawn.revival, bound);
+  if (drawn.complete_copies && begins("restored cluster")) {
+    demand_restart_on_copies(world, *drawn.complete_copies, bound);
+  }
   if (drawn.misses_changes && begins("missed changes")) {
     demand_catching_up(world, *drawn.misses_changes, bound);
   }
@@ -154,12 +158,13 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
   if (drawn.first_site_loss && begins("rebuilt first site")) {
     demand_rebuilt_first_site(world, *drawn.first_site_loss, bound);
   }
+  if (drawn.disaster && begins("lost disks")) demand_true_state(world, *drawn.disaster, bound);
 }
 
 // Returns false if the run has stopped at a violation.
 bool run_under_faults(World& world, const RunOptions& options, Duration duration) {
-  while (world.now() < duration) {
-    world.run_for(std::min(kProbeInterval, duration - world.now()));
+  for (const Duration end = world.now() + duration; world.now() < end;) {
+    world.run_for(std::min(kProbeInterval, end - world.now()));
     if (options.probe) options.probe(world);
     if (options.stop_at_violation && !world.checker().violations().empty()) return false;
   }
@@ -262,11 +267,17 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   world.checker().excuse_misses_if(
       [&] { return !options.is_strict && !why_outside_range(drawn, world.chain()).empty(); });
   world.set_light_load(is_lightly_loaded(drawn));
+  Readmitter readmitter(world);
+  std::optional<Founders> founders;
+  if (drawn.founding) {
+    world.begin_phase("founding");
+    founders.emplace(world, *drawn.founding).found();
+    world.begin_phase("faults");
+  }
   std::vector<std::string> byzantine;
   if (options.byzantine) byzantine = world.corruption().corrupt_at_random(drawn.first_site_lies);
   for (const std::string& line : deploy(world, drawn.deployment)) byzantine.push_back(line);
   world.faults().schedule(plan);
-  Readmitter readmitter(world);
   if (options.reconfigure) world.reconfigurer().draw_changes(true);
   drawn.restorer ? world.client_pool().start_with_restore(*drawn.restorer, drawn.earlier_use)
                  : world.start_clients();
@@ -277,7 +288,8 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   std::optional<Duration> longest_wait;
   run_within(budget_of(config, options), world, [&] {
     const Duration duration = end_of_faults(plan, options.duration);
-    if (!run_under_faults(world, options, duration)) return;
+    if (!world.checker().violations().empty() || !run_under_faults(world, options, duration))
+      return;
     const bool changes = exemptions::may_wait_for_change(options.reconfigure, may_readmit(world));
     bound = options.bound.value_or(
         progress_bound(config, duration) +

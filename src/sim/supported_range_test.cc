@@ -27,7 +27,6 @@ DrawnRun run_of(const ClusterConfig& config) { return draw_run(config, {}); }
 
 TEST(SupportedRange, HoldsWhatInitWrites) {
   ClusterConfig config = test_cluster(3, 4);
-  config.epoch_recovery = true;
   EXPECT_THAT(why_outside_range(run_of(config)), ElementsAre());
   config.topology.wide = {};
   EXPECT_THAT(why_outside_range(run_of(config)), ElementsAre());

@@ -43,15 +43,16 @@ class MechanismDraw {
     }
     const bool misses_changes = options_.reconfigure && chosen("a server misses two changes", 4);
     if (misses_changes) run_.misses_changes = some_server();
+    if (chosen("an operator founds the cluster", 4)) run_.founding = random_;
+    run_.world.is_founded = !run_.founding;
     // The rest is about the key-value service, or about old versions.
-    if (options_.world.service) return draw_epoch_recovery();
+    if (options_.world.service) return draw_state_loss();
     Workload& load = run_.world.workload;
     load.as_gateway = chosen("packs, and reads from few servers", 2);
     load.reads_linearizably = chosen("linearizable reads", run_.config.sites.size() > 1 ? 12 : 2);
     load.reads_counters = chosen("reads of data that changes", 2) || load.reads_linearizably;
     draw_bad_clients();
     draw_raise();
-    if (options_.faults.storms && options_.faults.lost_disks) draw_recovery();
     draw_sessions();
     draw_values();
     draw_leases();
@@ -62,7 +63,7 @@ class MechanismDraw {
         run_.earlier_use = random_.fork();
       }
     }
-    draw_epoch_recovery();
+    draw_state_loss();
     draw_checkpoint_ambush();
     draw_large_state();
     draw_missed_installation();
@@ -112,12 +113,6 @@ class MechanismDraw {
   }
   bool has_room_for_fault() const {
     return exemptions::has_room_for_lasting_fault(options_.byzantine);
-  }
-  bool loses_site() const {
-    return std::ranges::any_of(run_.episodes, [](const Episode& one) {
-      return std::holds_alternative<LoseSite>(one.fault) ||
-             std::holds_alternative<DeclareGone>(one.fault);
-    });
   }
 
   void draw_family() {
@@ -212,18 +207,21 @@ class MechanismDraw {
     }
   }
 
-  void draw_recovery() {
-    const auto sites = static_cast<SiteId>(run_.config.sites.size());
-    if (run_.config.site_faults == 0 || !begins_with(Feature::kShareRecovery)) return;
+  void draw_state_loss() {
+    if (chosen("all machines are restored", 12)) run_.complete_copies = random_;
+    if (!options_.faults.storms || !options_.faults.lost_disks) return;
+    if (!run_.first_site_loss && chosen("any disks are lost", 5)) run_.disaster = random_;
+    if (run_.config.site_faults == 0 || !begins_with(Feature::kReconfiguration)) return;
     if (chosen("a site is missing at the first start", 10)) {
-      const auto site = static_cast<SiteId>(random_.below(sites));
+      const SiteId site = some_site();
       const Duration until = random_.between(options_.duration / 2, options_.duration);
       for (ServerIndex i = 0; i < run_.config.sites[site].members(); ++i) {
         run_.episodes.push_back({Duration(0), until, false, Crash{{site, i}}});
       }
-      run_.episodes.push_back({until / 4, until / 4, false, DeclareGone{site}});
-    } else if (chosen("a whole site is lost", odds(2, 4))) {
-      draw_site_loss(static_cast<SiteId>(random_.below(sites)));
+    } else if (chosen("a whole site is lost", odds(3, 5))) {
+      draw_site_loss(site_to_lose());
+    } else if (chosen("a site loses any of its disks", 5)) {
+      draw_lost_disks(site_to_lose());
     }
   }
 
@@ -234,9 +232,10 @@ class MechanismDraw {
     const Duration part = options_.duration / 10;
     const Duration stop = random_.between(3 * part, 5 * part);
     const Duration start = stop + std::min<Duration>(2s, part);
-    const bool restores = random_.below(2) == 0;
+    const bool restores = random_.below(3) != 0;
+    const bool is_declared = random_.below(4) == 0;
     if (restores) run_.episodes.push_back({part, part, false, BackUpSite{site}});
-    run_.episodes.push_back({stop, start, false, LoseSite{site, restores}});
+    run_.episodes.push_back({stop, start, false, LoseSite{site, restores, true, is_declared}});
     if (!options_.faults.cuts || random_.below(3) == 0) return;
     const Duration end = random_.between(8 * part, options_.duration);
     // A site that has heard anything since the backup contradicts the restored site.
@@ -244,29 +243,6 @@ class MechanismDraw {
     const Duration cut = is_early ? part / 2 : stop - part;
     run_.episodes.push_back({cut, stop, false, CutSite{(site + 1) % sites, true}});
     run_.episodes.push_back({stop, end, false, CutSite{(site + 2) % sites, true}});
-  }
-
-  // The runs that lose a whole site above are those that test the recovery without quarantine.
-  void draw_epoch_recovery() {
-    const auto is_site_loss = [](const Episode& one) {
-      return std::holds_alternative<LoseSite>(one.fault);
-    };
-    if (run_.config.sites.size() == 1 || std::ranges::any_of(run_.episodes, is_site_loss)) return;
-    if (chosen("all machines are restored", 4)) run_.revival = random_;
-    if (!begins_with(Feature::kOpeningBatch) || loses_site() || run_.config.site_faults == 0 ||
-        !options_.faults.storms || !options_.faults.lost_disks) {
-      return;
-    }
-    if (!exemptions::must_declare_copy_of_site(run_.config) &&
-        chosen("a site is restored without a declaration", 2)) {
-      const SiteId site = site_to_lose();
-      const Duration part = options_.duration / 10;
-      const Duration stop = random_.between(4 * part, 7 * part);
-      run_.episodes.push_back({2 * part, 2 * part, false, BackUpSite{site}});
-      run_.episodes.push_back({stop, stop + part, false, LoseSite{site, true, true, false}});
-    } else if (chosen("a site loses any of its disks", 2)) {
-      draw_lost_disks(site_to_lose());
-    }
   }
 
   SiteId site_to_lose() {
@@ -287,7 +263,8 @@ class MechanismDraw {
     LoseDisks loss{site, {}};
     for (ServerIndex i = 0; i < run_.config.sites[site].members(); ++i) {
       using Fate = LoseDisks::Fate;
-      const Fate lost = random_.below(2) < restored_in_two ? Fate::kRestored : Fate::kWiped;
+      const Fate copy = random_.below(4) == 0 ? Fate::kRestored : Fate::kRolledBack;
+      const Fate lost = random_.below(2) < restored_in_two ? copy : Fate::kWiped;
       loss.fates.push_back(random_.below(4) < kept_in_four ? Fate::kKept : lost);
       const Duration copied = is_one_moment ? moment : random_.between(Duration(0), stop);
       run_.episodes.push_back({copied, copied, false, Backup{{site, i}, true}});
@@ -533,7 +510,8 @@ class MechanismDraw {
     const std::size_t room_for_pack =
         workload.as_gateway ? frame + std::size_t{4} * workload.payload_bytes : 0;
     limits.total_bytes = std::max({limits.total_bytes, room_for_pack, room_for_writers(run_)});
-    const bool changes = options_.reconfigure || run_.config.sites.size() > 1;
+    const bool changes =
+        options_.reconfigure || run_.config.sites.size() > 1 || run_.founding || run_.disaster;
     if (changes) limits.total_bytes += 2 * kMostChangeBytes;
     if (run_.first_site_loss &&
         exemptions::admission_has_room_for_offer(run_.first_site_loss->key_folders_have_chain)) {

@@ -35,9 +35,11 @@ struct DrawnRun {
   std::optional<Duration> burst = {};       // Those writers fill the window once, at this time.
   std::optional<ServerId> misses_installation = {};  // once the cluster has come to rest
   std::vector<ServerId> wiped_in_last_epoch = {};    // likewise
-  std::optional<Random> revival = {};                // likewise (restored_cluster.h)
-  std::optional<FaultKinds> family = {};             // A dense run has only these faults.
-  std::optional<Random> handovers = {};              // faults/bad_days.h describes these three.
+  std::optional<Random> complete_copies = {};        // likewise (restored_cluster.h)
+  std::optional<Random> founding = {};    // It precedes the faults (workloads/founding.h).
+  std::optional<Random> disaster = {};    // It ends the run (faults/disaster.h).
+  std::optional<FaultKinds> family = {};  // A dense run has only these faults.
+  std::optional<Random> handovers = {};   // faults/bad_days.h describes these three.
   std::optional<Random> second_failure = {};
   std::optional<Random> broken_link = {};
   Deployment deployment = {};

@@ -55,18 +55,6 @@ TEST(DrawRun, NoOtherCutEndsALongOne) {
   EXPECT_GT(longest, 45s);
 }
 
-TEST(DrawRun, DrawsEpochRecoveryWhateverTheFileSays) {
-  ClusterConfig with_mode = test_cluster(3, 4);
-  with_mode.epoch_recovery = true;
-  std::set<bool> modes;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    const bool mode = draw_run(with_mode, changing_run(seed)).config.epoch_recovery;
-    EXPECT_EQ(draw_run(test_cluster(3, 4), changing_run(seed)).config.epoch_recovery, mode);
-    modes.insert(mode);
-  }
-  EXPECT_EQ(modes.size(), 2U);
-}
-
 TEST(DrawRun, ASiteThatLosesItsChainHasRoomForAnOffer) {
   int checked = 0;
   for (std::uint64_t seed = 1; seed <= kSeedsToDraw; ++seed) {

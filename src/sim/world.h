@@ -48,6 +48,7 @@ class World {
   void before_each_event(std::function<void()> guard) { events_.before_each(std::move(guard)); }
 
   void begin_phase(std::string name) {
+    if (events_.executed() == 0) phases_.clear();
     phases_.push_back({std::move(name), now(), events_.executed()});
   }
   void miss_premise() { phases_.back().has_missed_premise = true; }

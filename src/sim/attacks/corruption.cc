@@ -133,8 +133,6 @@ std::string Corruption::corrupt_with_drawn_attacks(const std::vector<ServerId>& 
   if (!is_executor) {
     draw_timing_strategies(insight_into(cluster_, env_.events), env_.config, false,
                            apart_for_timing(random_), strategies);
-  }
-  if (!is_executor) {
     strategies.push_back(mislead_quarantine(random_.below(3) != 0));
   }
   if (clients_.has_followers()) strategies.push_back(mislead_followers());

@@ -17,8 +17,7 @@ constexpr Duration kServicePeriod = 3s;
 }  // namespace
 
 bool AnswerBound::is_served(SiteId site) const {
-  const DiskFaults& disks = world_.disk_faults();
-  const bool awaits = disks.may_need_readmission(site) && disks.is_site_in_quarantine(site);
+  const bool awaits = world_.disk_faults().awaits_readmission(site);
   if (world_.checker().agreed() == agreed_ || !exemptions::owes_fairness(awaits)) return false;
   const epochs::Epoch& epoch = world_.chain().current();
   const auto level = std::ranges::count_if(epoch.members(), [&](const epochs::Member& member) {

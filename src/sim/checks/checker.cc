@@ -72,17 +72,21 @@ void Checker::server_refused(ServerId server, ServerId from, const std::string& 
 }
 
 void Checker::server_ordered(ServerId server, const step::Ordered& ordered) {
-  if (!distrusts(server)) sites_.server_executed(server, ordered);
+  if (distrusts(server) || !exemptions::own_order_is_checked(gone_back_.contains(server.site))) {
+    return;
+  }
+  sites_.server_executed(server, ordered);
 }
 
 void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
-  sites_.server_sent(server, outgoing);
   learn_round(outgoing);
-  if (const auto body = hierarchy_in(outgoing)) return server_said(server, *body, outgoing.body);
   if (const auto word = site_word_in(outgoing)) {
     count_wide(server, outgoing, word->body);
     return site_said(word->site, word->body);
   }
+  if (!exemptions::own_order_is_checked(gone_back_.contains(server.site))) return;
+  sites_.server_sent(server, outgoing);
+  if (const auto body = hierarchy_in(outgoing)) return server_said(server, *body, outgoing.body);
   const bool votes =
       outgoing.kind == wire::KIND_AGREEMENT || outgoing.kind == wire::KIND_VIEW_CHANGE;
   wire::AgreementMessage body;
@@ -153,6 +157,17 @@ void Checker::site_lost_memory(SiteId site) {
     spoken_[{site, i}].is_copy = true;
   }
   sites_.site_lost_memory(site);
+}
+
+void Checker::server_regained_disk(ServerId server) {
+  for (const auto& later : later_) later->server_regained_disk(server);
+  spoken_[server].forgotten = 0;
+}
+
+void Checker::site_went_back(SiteId site) {
+  site_lost_memory(site);
+  gone_back_.insert(site);
+  for (const auto& later : later_) later->gone_back_.insert(site);
 }
 
 void Checker::server_voted(ServerId server, const Slot& slot, const Bytes& digest,

@@ -5,6 +5,7 @@
 //   validity       what is executed is, byte for byte, what a client of the cluster signed, or a
 //                  server's clock report
 //   one word       one vote of a server for each slot in its whole life, and none below its promise
+//   right to vote  only an admitted store and a confirmed run vote (vote_check.h)
 //   persist        what a vote promises is durable when it leaves (durability.h)
 //   no going back  views, stable checkpoints and executed sequences only grow between restarts
 //   no slander     no server holds a correct one to be faulty
@@ -87,6 +88,10 @@ class Checker {
   void server_lost_memory(ServerId server);
   // All of its servers at once: its own order begins anew.
   void site_lost_memory(SiteId site);
+  void server_regained_disk(ServerId server);  // It has the disk again that it had lost.
+  // Old copies in this site may confirm each other, and fork its own order in the present epochs.
+  // Its servers must still execute only the true history.
+  void site_went_back(SiteId site);
   void server_status(ServerId server, const wire::StatusReply& status);
   void server_executed(ServerId server, const step::Executed& executed);
   void server_ordered(ServerId server, const step::Ordered& ordered);
@@ -187,6 +192,7 @@ class Checker {
   // The digests in aggregated rounds, by first sequence number and root.
   std::map<std::pair<Sequence, Bytes>, std::vector<crypto::Digest>> rounds_;
   std::set<ServerId> distrusted_;
+  std::set<SiteId> gone_back_;
   std::multimap<crypto::Digest, Outcome> outcomes_;  // by payload, until the client has the reply
   std::uint64_t updates_ = 0;
   std::uint64_t clock_reports_ = 0;

@@ -32,7 +32,7 @@ Duration grown(Duration first, Duration cap, Duration outage) {
   return std::min(timeout, std::max(first, cap));
 }
 
-// How long a server that restarts waits for silent ones, which may know better than its disk.
+// How long a server that restarts waits for a silent peer, until it recovers or an operator acts.
 Duration recognition(const ClusterConfig& config) {
   const bool crash_only =
       std::any_of(config.sites.begin(), config.sites.end(), [](const SiteConfig& site) {
@@ -168,28 +168,6 @@ bool demand_shares(World& world, const std::set<ServerId>& outside, Duration bou
   return false;
 }
 
-bool have_shares_of_one_epoch(World& world, SiteId site) {
-  std::set<std::uint64_t> share_epochs;
-  for (const auto& [id, machine] : world.machines()) {
-    if (id.site != site || machine->is_executor() || world.checker().distrusts(id)) continue;
-    if (!machine->running()) return false;
-    const wire::StatusReply status = machine->server().status();
-    share_epochs.insert({status.share_epoch(), status.own_share_epoch()});
-  }
-  return share_epochs.size() <= 1;
-}
-
-// A site that has lost its disks has forgotten its deals, so a server that missed the last renewal
-// has lost its share, and counts among the f until it has recovered.
-bool demand_shares_of_lost_site(World& world, SiteId site, Duration bound) {
-  for (const Duration end = world.now() + bound; world.now() < end; world.run_for(kStep)) {
-    if (have_shares_of_one_epoch(world, site)) return true;
-  }
-  world.checker().violation("progress: the servers of site " + std::to_string(site) +
-                            " do not recover their shares after the loss of their disks");
-  return false;
-}
-
 bool lags(const World& world, SiteId site) {
   const Sequence interval = world.config().ordering.wide_checkpoint_interval;
   const Sequence tolerated = std::min(2 * interval, kMostLag);
@@ -233,8 +211,8 @@ bool may_still_catch_up(World& world, SiteId site, const WideBytes& before, Dura
 void forget_waits_for_readmission(World& world, const std::vector<SiteId>& sites) {
   const DiskFaults& disks = world.disk_faults();
   for (const SiteId site : sites) {
-    const bool waits = disks.may_need_readmission(site) && disks.is_site_in_quarantine(site);
-    if (!exemptions::owes_fairness(waits)) world.clients(site).watch_waits();
+    if (!exemptions::owes_fairness(disks.awaits_readmission(site)))
+      world.clients(site).watch_waits();
   }
 }
 
@@ -281,9 +259,6 @@ void demand_share_recovery(World& world, ServerId server, Duration bound) {
   if (is_integrated && !world.checker().rules().has(Feature::kRenewalInGlobalOrder)) {
     return world.miss_premise();
   }
-  const bool waits =
-      exemptions::share_loss_waits_for_shares(world.disk_faults().lost_site() == server.site);
-  if (waits && !demand_shares_of_lost_site(world, server.site, bound)) return;
   world.inject(Crash{server});
   world.machine(server).lose_share();
   world.inject(Restart{server});

@@ -33,11 +33,6 @@ void SiteChecker::site_lost_memory(SiteId site) {
   said_.erase(site);
 }
 
-std::size_t SiteChecker::listeners(SiteId site) const {
-  return static_cast<std::size_t>(std::ranges::count_if(
-      sites_, [site](const auto& entry) { return entry.second.heard.contains(site); }));
-}
-
 void SiteChecker::server_executed(ServerId server, const step::Ordered& ordered) {
   const Sequence sequence = ordered.sequence;
   const std::string where = "server " + to_string(server) + ", batch " + text(sequence);
@@ -73,11 +68,8 @@ void SiteChecker::take_links(ServerId server, const step::Ordered& ordered) {
   std::set<std::pair<SiteId, std::uint64_t>> skips;
   for (const Bytes& item : ordered.batch->items) {
     wire::LmEvent event;
-    const bool may_be_news = !ordered.taken.empty() || site.heard.size() + 1 < sites_.size();
-    if (!may_be_news || !event.ParseFromString(item) || !event.has_site_data()) continue;
+    if (ordered.taken.empty() || !event.ParseFromString(item) || !event.has_site_data()) continue;
     const wire::SiteData& data = event.site_data();
-    site.heard.insert(data.site());
-    if (ordered.taken.empty()) continue;
     for (const wire::Leaf& leaf : data.leaves()) {
       if (leaf.type() == wire::LEAF_SKIP) skips.emplace(data.site(), leaf.link_sequence());
       const Site& sender = sites_[data.site()];

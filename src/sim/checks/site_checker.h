@@ -40,7 +40,6 @@ class SiteChecker {
   bool distrusts(SiteId site) const { return liars_.contains(site); }
 
   void site_lost_memory(SiteId site);
-  std::size_t listeners(SiteId site) const;  // So many other sites have ordered a message of it.
 
   void server_started(ServerId server) { executed_.erase(server); }
   void server_executed(ServerId server, const step::Ordered& ordered);
@@ -72,7 +71,6 @@ class SiteChecker {
     // Its links are checked from this batch on. This is empty while it recovers its memory. A link
     // that is missing from `taken` then continues with any number.
     std::optional<Sequence> checked_from = 0;
-    std::set<SiteId> heard;
   };
   // Of one site: to whom, the number on that link or (kEverySite) of the batch, and whether it is
   // a skip, which has the number of the last message that it stands for.

@@ -22,6 +22,7 @@ Cluster::Cluster(const Environment& environment, Network& network, Random& rando
     for (ServerIndex index = 0; index < env_.config.sites[site].members(); ++index) {
       const ServerId id{site, index};
       machines_[id] = make_machine(id, {env_.keys.servers.at(id), chain_});
+      if (env_.is_founded) machines_[id]->skip_founding();
     }
   }
 }
@@ -69,6 +70,7 @@ Cluster::Twin& Cluster::add_twin(ServerId server) {
   // Clients know only the first machine, so the twin's answers go nowhere.
   twin.machine = std::make_unique<Machine>(server, Identity{env_.keys.servers.at(server), chain_},
                                            env_, disk_, network_, [](const step::ToClient&) {});
+  twin.machine->skip_founding();
   return twin;
 }
 

@@ -48,7 +48,7 @@ class Cluster {
   // new one, and the replaced server's twin is gone.
   void give_seat(ServerId id, Machine& host);
 
-  Twin& add_twin(ServerId server);        // The twin has an empty disk.
+  Twin& add_twin(ServerId server);        // The twin has an empty store that is admitted.
   Twin* find_twin(ServerId server);       // The result is null if the seat has no twin.
   Machine* twin_of(const Machine& host);  // The result is also null if `host` holds no seat.
 

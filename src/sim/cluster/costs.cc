@@ -89,4 +89,20 @@ SiteKeyCosts site_key_costs(const Costs& costs, const std::string& scheme, std::
   return key;
 }
 
+Duration cost_of_job(const SiteKeyCosts& costs, const site::SigningJob& job) {
+  if (const auto* share = std::get_if<site::ShareJob>(&job)) {
+    return costs.share + (share->with_proof ? costs.proof : 0us);
+  }
+  if (const auto* check = std::get_if<site::CheckSharesJob>(&job)) {
+    return costs.check * static_cast<std::int64_t>(check->shares.size());
+  }
+  if (std::holds_alternative<site::CombineJob>(job)) return costs.combine + costs.verify;
+  if (std::holds_alternative<site::DealJob>(job)) return costs.deal;
+  if (std::holds_alternative<site::BlindJob>(job)) return costs.deal;
+  if (std::holds_alternative<site::PartJob>(job)) return costs.renew;
+  if (std::holds_alternative<site::RecoverJob>(job)) return costs.renew;
+  if (std::holds_alternative<site::RenewJob>(job)) return costs.renew;
+  return costs.check;
+}
+
 }  // namespace steward::sim

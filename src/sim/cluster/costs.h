@@ -8,6 +8,7 @@
 
 #include "common/result.h"
 #include "common/time.h"
+#include "protocol/signing/jobs.h"
 
 namespace steward::sim {
 
@@ -44,5 +45,6 @@ struct SiteKeyCosts {
 };
 SiteKeyCosts site_key_costs(const Costs& costs, const std::string& scheme, std::uint32_t rsa_bits,
                             std::uint32_t threshold);
+Duration cost_of_job(const SiteKeyCosts& costs, const site::SigningJob& job);
 
 }  // namespace steward::sim

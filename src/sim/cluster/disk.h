@@ -34,7 +34,7 @@ class Disk final : public storage::Store {
 
   // Between two runs of its server: another disk, empty or with the content of `image`.
   using Image = std::map<Bytes, Bytes, std::less<>>;
-  Image image() const { return durable_; }
+  const Image& image() const { return durable_; }
   void replace(Image image);
   // One of its records is damaged; none where it holds none.
   void damage(Random& random);

@@ -205,13 +205,27 @@ void EpochDriver::ask_as_member(Machine& asker, const step::Question& question) 
   ask(asker.id(), asker.key(), question.member, question.request, hear);
 }
 
-// Each question has a connection of its own.
+void EpochDriver::ask_to_found(SiteId site, const Bytes& voter, const wire::Founding& list,
+                               std::function<void(wire::FoundingReply)> hear) {
+  wire::ClientMessage message;
+  *message.mutable_founding_request()->mutable_founding() = list;
+  carry_question({site, 0}, env_.keys.clients[site]->public_key(), voter, message,
+                 [hear = std::move(hear)](const auto& answer) { hear(answer.founding_reply()); });
+}
+
 void EpochDriver::ask(ServerId from, const Bytes& key, const Bytes& member,
                       const wire::EpochRequest& request, Hear hear) {
-  if (!cluster_.has_host(member)) return;
-  Machine& asked = cluster_.host(member);
   wire::ClientMessage message;
   *message.mutable_epoch_request() = request;
+  carry_question(from, key, member, message,
+                 [hear = std::move(hear)](const auto& answer) { hear(answer.epoch_reply()); });
+}
+
+// Each question has a connection of its own.
+void EpochDriver::carry_question(ServerId from, const Bytes& key, const Bytes& member,
+                                 const wire::ClientMessage& message, HearMessage hear) {
+  if (!cluster_.has_host(member)) return;
+  Machine& asked = cluster_.host(member);
   const auto frame = std::make_shared<const Bytes>(message.SerializeAsString());
   const auto arrival = network_.carry_question(from, asked.id(), frame->size());
   if (!arrival) return;
@@ -231,7 +245,7 @@ bool EpochDriver::carry_answer(const Machine& from, const step::ToClient& messag
   const auto& [asker, hear] = question.mapped();
   const auto arrival = network_.carry_question(from.id(), asker, message.message.ByteSizeLong());
   if (arrival) {
-    env_.events.at(*arrival, [hear, reply = message.message.epoch_reply()] { hear(reply); });
+    env_.events.at(*arrival, [hear, reply = message.message] { hear(reply); });
   }
   return true;
 }

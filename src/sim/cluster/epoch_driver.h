@@ -1,6 +1,6 @@
 // EpochDriver makes a simulated run follow changes of the configuration. It seats the members of
 // each new epoch, finds the receiver of a frame in the frame's epoch, and carries the questions
-// about epochs. One thread uses it, and it does not move.
+// about epochs and the founding. One thread uses it, and it does not move.
 #pragma once
 
 #include <functional>
@@ -42,11 +42,15 @@ class EpochDriver {
   // `hear` is never called if the question or its answer is lost.
   void ask_as_client(SiteId site, const Bytes& member, const wire::EpochRequest& request,
                      Hear hear);
+  void ask_to_found(SiteId site, const Bytes& voter, const wire::Founding& list,
+                    std::function<void(wire::FoundingReply)> hear);
   void ask_as_member(Machine& asker, const step::Question& question);
   // The result is false if the message answers no open question.
   bool carry_answer(const Machine& from, const step::ToClient& message);
 
  private:
+  using HearMessage = std::function<void(const wire::ClientMessage&)>;
+
   void enter(const epochs::EpochPtr& entered);
   void watch_disks(const epochs::EpochPtr& epoch);
   bool quorum_holds(const epochs::Epoch& epoch, SiteId site, Sequence batch) const;
@@ -54,6 +58,8 @@ class EpochDriver {
   bool is_left_behind(const Machine& host) const;
   void ask(ServerId from, const Bytes& key, const Bytes& member, const wire::EpochRequest& request,
            Hear hear);
+  void carry_question(ServerId from, const Bytes& key, const Bytes& member,
+                      const wire::ClientMessage& message, HearMessage hear);
 
   const Environment& env_;
   Network& network_;
@@ -64,7 +70,7 @@ class EpochDriver {
   bool expects_changes_ = false;
   // Each open question has the asker's place in the network, and the function that hears the
   // answer.
-  std::map<step::ConnectionId, std::pair<ServerId, Hear>> questions_;
+  std::map<step::ConnectionId, std::pair<ServerId, HearMessage>> questions_;
   // The keys are those of a sender and of the receiver that has refused it.
   std::map<std::pair<Bytes, Bytes>, Duration> next_dial_;
 };

@@ -6,7 +6,6 @@
 #include "crypto/key_directory.h"
 #include "server/replica/epoch/store_admission.h"
 #include "server/replica/process_memory.h"
-#include "server/step/store_layout.h"
 #include "server/trusted/node.h"
 #include "sim/checks/convict_check.h"
 #include "sim/checks/durability.h"
@@ -51,17 +50,13 @@ Machine::Machine(ServerId self, Identity identity, const Environment& environmen
       cpu_(env_.events, env_.cores),
       disk_(env_.events, disk) {
   take_seat();
-  if (env_.is_founded && seat_.is_current && seat_.epoch->number == 0) skip_founding();
 }
 
 void Machine::skip_founding() {
-  wire::Quarantine admitted;
-  admitted.set_token(++runs_);
-  storage::WriteBatch batch;
-  step::layout::put_quarantine(admitted, batch);
-  (void)disk_.write(batch, true);
+  admit(disk_, ++runs_);
   memory_ = std::make_shared<replica::ProcessMemory>();
   memory_->run = {.token = runs_, .nonce = runs_, .confirmed_in = 0};
+  vote_check_.note_founded(memory_->run);
 }
 
 void Machine::take_seat() {
@@ -107,10 +102,8 @@ void Machine::mend() {
 }
 
 Result<std::unique_ptr<replica::Server>> Machine::open() {
-  if (!memory_) {
-    memory_ = std::make_shared<replica::ProcessMemory>();
-    memory_->is_restored = is_declared_restored_;
-  }
+  if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
+  if (std::exchange(is_declared_restored_, false)) memory_->is_restored = true;
   auto chain =
       replica::prepare_store(disk_, chain_file_.value_or(identity_.chain), key_, ++runs_, *memory_);
   if (!chain) return chain.error();
@@ -131,6 +124,7 @@ Result<std::unique_ptr<replica::Server>> Machine::open() {
   options.hears_convicted = hears_convicted_;
   convict_check_ = std::make_shared<ConvictCheck>(options, *checker_);
   options.memory = memory_;
+  vote_check_.open(options, disk_.image(), *checker_);
   if (is_trusted_node()) return trusted::open_node(std::move(options), disk_);
   options.state_machine = env_.new_state_machine(config(), *options.keys, seat_.epoch->number);
   // Records are read from the disk at every other server, and are looked after at a small scale.
@@ -204,7 +198,6 @@ bool Machine::abandons(step::Output& output) {
 }
 
 void Machine::crash(Random& random) {
-  if (running() && !abandoned_ && server_->voting()) is_declared_restored_ = false;
   if (running()) network_.transport().stop(self_);
   server_.reset();
   if (!abandoned_) memory_.reset();  // Otherwise the process only opens its store again.
@@ -308,9 +301,11 @@ Duration Machine::run_step(replica::Input input, step::Output& output) {
   if (abandoned_) return Duration(0);
   if (heavy_keys_) heavy_keys_->before_step(input, env_.events.now());
   convict_check_->before_step(input, *env_.is_upgraded && !is_marked(disk_));
+  vote_check_.before_step(input);
   output = server_->step(std::move(input), env_.events.now());
   if (abandons(output)) return Duration(0);
   if (!adversary_) convict_check_->after_step(output, *server_);
+  if (!adversary_) vote_check_.after_step(output, *server_);
   abandoned_ = output.then != step::Then::kGoOn;
   if (heavy_keys_) heavy_keys_->after_step(output, env_.events.now());
   if (++steps_ % kInvariantInterval == 0) server_->check_invariants();
@@ -468,7 +463,7 @@ void Machine::run_job(const site::SigningJob& job) {
     env_.trace.add(Trace::Event::kSigned);
     usage_.shares += std::holds_alternative<site::ShareJob>(job) ? 1U : 0U;
     usage_.combinations += std::holds_alternative<site::CombineJob>(job) ? 1U : 0U;
-    return cost_of(job);
+    return cost_of_job(site_costs_[self_.site], job);
   };
   cpu_.run(Cpu::Lane::kSigning, work, [this, slot] { step(slot); });
 }
@@ -590,23 +585,6 @@ Duration Machine::cost_of(const step::Output& output) const {
     if (answer.message.has_query_reply()) cost += env_.costs.read;
   }
   return cost;
-}
-
-Duration Machine::cost_of(const site::SigningJob& job) const {
-  const SiteKeyCosts& costs = site_costs_[self_.site];
-  if (const auto* share = std::get_if<site::ShareJob>(&job)) {
-    return costs.share + (share->with_proof ? costs.proof : 0us);
-  }
-  if (const auto* check = std::get_if<site::CheckSharesJob>(&job)) {
-    return costs.check * static_cast<std::int64_t>(check->shares.size());
-  }
-  if (std::holds_alternative<site::CombineJob>(job)) return costs.combine + costs.verify;
-  if (std::holds_alternative<site::DealJob>(job)) return costs.deal;
-  if (std::holds_alternative<site::BlindJob>(job)) return costs.deal;
-  if (std::holds_alternative<site::PartJob>(job)) return costs.renew;
-  if (std::holds_alternative<site::RecoverJob>(job)) return costs.renew;
-  if (std::holds_alternative<site::RenewJob>(job)) return costs.renew;
-  return costs.check;
 }
 
 }  // namespace steward::sim

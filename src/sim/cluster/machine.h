@@ -13,12 +13,14 @@
 #include "server/verify/verifier.h"
 #include "sim/attacks/adversary.h"
 #include "sim/checks/checker.h"
+#include "sim/checks/vote_check.h"
 #include "sim/cluster/costs.h"
 #include "sim/cluster/cpu.h"
 #include "sim/cluster/disk.h"
 #include "sim/cluster/keys.h"
 #include "sim/cluster/network.h"
 #include "sim/cluster/reception.h"
+#include "sim/cluster/stores.h"
 #include "sim/cluster/wall_clocks.h"
 #include "sim/faults/ambush.h"
 #include "sim/trace.h"
@@ -106,20 +108,36 @@ class Machine {
   }
   bool admits(const Bytes& key) const;
 
+  // Its empty store and its first run begin as a founding leaves them.
+  void skip_founding();
   void start();                                              // from what its disk holds
   void crash(Random& random);                                // loses what was not durable
   void leave();                                              // The running server gets SIGTERM.
   bool has_handed_over() const { return has_handed_over_; }  // since then
+  // The process of a server that does not run may be about to open its store again. This ends it.
+  void end_process() { memory_.reset(); }
   // A backup of the disk as it is now; and, while it does not run, an empty disk, the backup, or
   // another one.
   void back_up() { backup_ = disk_.image(); }
   void wipe() { replace_disk({}); }
   void replace_disk(Disk::Image image) {
     disk_.replace(std::move(image));
-    memory_.reset();  // No process lives through that.
+    end_process();
   }
   void restore() { replace_disk(backup_); }
-  // Each new process says that the disk is a backup, until one crashes that has voted.
+  const Disk::Image& backup() const { return backup_; }
+  // These two leave the disk and its backup as release 0.5 would have (stores.h).
+  void witness(std::uint32_t epoch, BytesView change) {
+    note_witnessed_change(disk_, epoch, change);
+  }
+  void remove_tokens() {
+    remove_token(backup_);
+    if (disk_.damaged()) return;
+    Disk::Image image = disk_.image();
+    remove_token(image);
+    replace_disk(std::move(image));
+  }
+  // The next start has the option --restored.
   void declare_restored(bool on = true) { is_declared_restored_ = on; }
   void hear_convicted(bool on) { hears_convicted_ = on; }  // It is a flag of each new process.
   void damage(Random& random) { disk_.damage(random); }
@@ -184,7 +202,6 @@ class Machine {
   Adversary& adversary() { return adversary_->in(config()); }
   bool can_be_ambushed() const;
   void take_seat();
-  void skip_founding();
   Result<std::unique_ptr<replica::Server>> open();
   void store(step::Output& output, std::vector<step::Outgoing> promises);
   Duration verify(ServerId from, const Bytes& frame, const Slot& input,
@@ -208,7 +225,6 @@ class Machine {
   void mark(const step::Mark& mark);
   Duration cost_of(const verify::Work& work);
   Duration cost_of(const step::Output& output) const;
-  Duration cost_of(const site::SigningJob& job) const;
 
   const ServerId self_;
   Identity identity_;
@@ -234,6 +250,7 @@ class Machine {
   bool is_declared_restored_ = false;
   bool hears_convicted_ = false;
   std::shared_ptr<ConvictCheck> convict_check_;  // of this run, if the server is correct
+  VoteCheck vote_check_;
   bool has_handed_over_ = false;
   bool has_rotted_ = false;
   std::shared_ptr<replica::ProcessMemory> memory_;

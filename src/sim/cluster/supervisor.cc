@@ -30,6 +30,7 @@ void Supervisor::start_others() {
 void Supervisor::hold(ServerId server) {
   ++holds_[server];
   crash(cluster_.machine(server));
+  cluster_.machine(server).end_process();
 }
 
 void Supervisor::release(ServerId server) {

@@ -259,7 +259,6 @@ void demand_second_failover(World& world, Random random, Duration bound) {
   for (const SiteId site : sites) begin_small_write(world, site, [](const Result<Bytes>&) {});
   world.run_for(random.between(kShortestAbsence, kLongestAbsence));
   world.heal();
-  // Under strict recovery, servers that restart would wait for the dead one or for an operator.
   if (config.sites[absent].faults > 0 && random.below(2) == 0) {
     inject_noted(world, Crash{any_voter(config, absent, random)});
   }

@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "common/probe.h"
-#include "server/step/store_layout.h"
+#include "protocol/epochs/tickets.h"
+#include "sim/cluster/stores.h"
 #include "sim/exemptions.h"
 
 namespace steward::sim {
@@ -18,19 +19,26 @@ constexpr Duration kReloadTime = 50ms;
 constexpr Duration kRebuildTime = 1s;  // Messages to the lost machines are gone by then.
 constexpr Duration kQuarantineWatch = 50ms;
 
-// A server that is down counts if it will be in quarantine when it starts.
-bool is_in_quarantine(Machine& host) {
-  if (!host.is_member()) return true;
-  if (host.running()) return host.server().status().has_quarantine();
-  const auto stored = step::layout::load(host.disk());
-  if (!stored) return true;
-  return stored->quarantine ? stored->quarantine->reason() != wire::QUARANTINE_NONE
-                            : !stored->own_life;
+// A server that is down counts if it will be in quarantine or recovering when it starts.
+bool lacks_admission(const Machine& host) {
+  return !host.is_member() || host.disk().damaged() || !is_admitted(host.disk().image());
 }
 
-bool is_in_first_quarantine(Machine& host) {
-  const auto stored = step::layout::load(host.disk());
-  return host.epoch() == 0 && stored && !stored->own_life && is_in_quarantine(host);
+// Whether a link has left a store of this site without admission that no fault has struck.
+bool has_unlisted_store(const epochs::Chain& chain, SiteId site) {
+  for (std::size_t number = 1; number < chain.epochs().size(); ++number) {
+    const epochs::Epoch& epoch = *chain.epochs()[number];
+    const auto& tickets = epoch.link.tickets();
+    for (const epochs::Member& voter : epochs::voters_of(epoch)) {
+      const bool is_unlisted =
+          voter.id.site == site && std::ranges::count(tickets, voter.key, &wire::Ticket::key) == 0;
+      if (is_unlisted && exemptions::unlisted_store_needs_admission(
+                             !chain.epochs()[number - 1]->has_member(voter.key), tickets.empty())) {
+        return true;
+      }
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -62,7 +70,7 @@ std::set<ServerId> DiskFaults::quarantined_of(SiteId site) const {
   const epochs::Epoch& now = cluster_.chain().current();
   for (const epochs::Member& member : now.members()) {
     if (member.id.site != site || member.role == epochs::Role::kExecutor) continue;
-    if (is_in_quarantine(cluster_.host(member.key))) servers.insert(member.id);
+    if (lacks_admission(cluster_.host(member.key))) servers.insert(member.id);
   }
   return servers;
 }
@@ -89,12 +97,11 @@ bool DiskFaults::has_no_faulty_server(SiteId site) {
 }
 
 bool DiskFaults::may_need_readmission(SiteId site) const {
-  const ClusterConfig& config = cluster_.chain().current().config;
-  return (lost_site() == site || exemptions::late_site_needs_readmission(config));
+  return ever_lost_sites_.contains(site) || has_unlisted_store(cluster_.chain(), site);
 }
 
-bool DiskFaults::was_lost_unheard(SiteId site) const {
-  return lost_site() == site && doomed_->new_in_epoch == cluster_.chain().current().number;
+bool DiskFaults::awaits_readmission(SiteId site) const {
+  return is_lost(site) || (may_need_readmission(site) && is_site_in_quarantine(site));
 }
 
 bool DiskFaults::tolerates_loss_of(ServerId server) {
@@ -145,6 +152,9 @@ void DiskFaults::apply(const LoseDisk& fault) {
   const Disk::Image before = victim.disk().image();
   // A copy can undo damage although its image is the same, and the checker has to learn that.
   const bool was_damaged = victim.disk().damaged();
+  const bool must_declare = exemptions::must_declare_copy_of_server(
+      env_.config.sites[fault.server.site],
+      unexposed_copies(fault.server.site, {{fault.server, Fate::kRolledBack}}).empty());
   const char* what = nullptr;
   std::uint32_t* count = nullptr;
   switch (fault.how) {
@@ -169,8 +179,7 @@ void DiskFaults::apply(const LoseDisk& fault) {
   draw_loss_of_chain_file(victim);
   if (fault.how == LoseDisk::How::kRolledBack) {
     env_.checker.server_rolled_back(fault.server);
-    if (fault.is_declared ||
-        exemptions::must_declare_copy_of_server(env_.config.sites[fault.server.site])) {
+    if (fault.is_declared || must_declare) {
       probe<"restore of a disk is declared">();
       victim.declare_restored();
     }
@@ -201,6 +210,7 @@ void DiskFaults::lose_site(SiteId site, Disks disks, bool executors_too) {
 
 void DiskFaults::replace_disks(SiteId site, Disks disks, bool executors_too) {
   env_.checker.site_lost_memory(site);
+  ever_lost_sites_.insert(site);
   for (const ServerId id : cluster_.servers_of(site)) {
     Machine& each = cluster_.machine(id);
     if (each.is_executor() && !executors_too) continue;
@@ -221,6 +231,7 @@ void DiskFaults::rebuild_site(SiteId site) {
   for (Machine* each : lost) supervisor_.crash(*each);
   env_.events.run_until(env_.events.now() + kRebuildTime);
   env_.checker.site_lost_memory(site);
+  ever_lost_sites_.insert(site);
   for (Machine* each : lost) {
     each->wipe();
     each->lose_chain_file();
@@ -237,10 +248,9 @@ void DiskFaults::apply(const LoseSite& fault) {
   const std::vector<ServerId> servers = cluster_.servers_of(fault.site);
   if (fault.on) {
     if (is_doomed(fault.site)) {
+      const bool is_undeclared = fault.restores && !fault.is_declared;
       doomed_->is_tolerated =
-          tolerates_loss_of(fault.site) &&
-          exemptions::cluster_tolerates_site_loss(env_.config, 0, has_silent_site()) &&
-          is_loss_noticed(fault.site);
+          tolerates_loss_of(fault.site) && (!is_undeclared || is_loss_noticed(fault.site));
     }
     for (const ServerId id : servers) supervisor_.hold(id);
     return;
@@ -253,6 +263,7 @@ void DiskFaults::apply(const LoseSite& fault) {
     const Disks copies = fault.is_declared ? Disks::kDeclaredBackups : Disks::kBackups;
     replace_disks(fault.site, fault.restores ? copies : Disks::kEmpty, executors_too);
     doomed_->is_lost = true;
+    note_lost(fault.site);
   }
   for (const ServerId id : servers) supervisor_.release(id);
 }
@@ -260,103 +271,139 @@ void DiskFaults::apply(const LoseSite& fault) {
 void DiskFaults::apply(const LoseDisks& fault) {
   if (!is_doomed(fault.site)) return;
   if (fault.on) return stop_victims(fault);
-  replace_disks_of_victims(fault);
-  for (const ServerId id : std::exchange(doomed_->victims, {})) supervisor_.release(id);
+  replace_disks_of_victims(fault.site);
+  for (const auto& [id, fate] : std::exchange(doomed_->victims, {})) supervisor_.release(id);
 }
 
-// If the drawn victims are too many to recover and too few for a quarantine, more are wiped.
 void DiskFaults::stop_victims(const LoseDisks& fault) {
   if (!tolerates_loss_of(fault.site)) return;
-  const ServerId first{fault.site, 0};
-  std::set<ServerId> victims;
-  std::vector<ServerId> survivors;
   for (const ServerId id : cluster_.servers_of(fault.site)) {
-    if (env_.checker.distrusts(id)) continue;
-    if (fault.fates.at(id.server) == LoseDisks::Fate::kKept) {
-      survivors.push_back(id);
-    } else {
-      victims.insert(id);
-    }
-  }
-  std::set<ServerId> faulty = quarantined_of(fault.site);
-  faulty.merge(byzantine_of(fault.site));
-  for (const ServerId id : survivors) {
-    if (exemptions::site_survives_loss(env_.config.sites[fault.site], count_alike(victims, first),
-                                       count_alike(faulty, first))) {
-      break;
-    }
-    victims.insert(id);
-  }
-  for (const ServerId id : victims) {
-    Machine& victim = cluster_.machine(id);
-    if (victim.running() && !victim.is_executor() && victim.server().voting()) {
-      doomed_->voters.insert(id);
-    }
+    if (env_.checker.distrusts(id) || fault.fates.at(id.server) == Fate::kKept) continue;
+    doomed_->victims[id] = fault.fates[id.server];
     supervisor_.hold(id);
   }
-  doomed_->victims.assign(victims.begin(), victims.end());
 }
 
 // The checker hears only of single servers, so it goes on holding the site to all that it has said.
-void DiskFaults::replace_disks_of_victims(const LoseDisks& fault) {
-  const std::set<ServerId> victims(doomed_->victims.begin(), doomed_->victims.end());
-  std::set<ServerId> forgetful;
-  for (const ServerId id : victims) {
-    Machine& victim = cluster_.machine(id);
-    supervisor_.crash(victim);
-    const bool is_copy = fault.fates.at(id.server) == LoseDisks::Fate::kRestored;
-    const bool is_new = !lost_.contains(id) && is_in_first_quarantine(victim);
-    if (!exemptions::loss_is_late_start(is_new, is_copy)) forgetful.insert(id);
-    if (is_copy) {
-      victim.restore();
-      victim.declare_restored();
-      env_.checker.server_rolled_back(id);
-      ++lost_disks_.rolled_back;
-    } else {
-      victim.wipe();
-      env_.checker.server_lost_memory(id);
-      ++lost_disks_.wiped;
-    }
-    draw_loss_of_chain_file(victim);
-    lost_.insert(id);
+void DiskFaults::replace_disks_of_victims(SiteId site) {
+  Fates& victims = doomed_->victims;
+  if (victims.empty()) return;
+  for (const auto& [id, fate] : victims) supervisor_.crash(cluster_.machine(id));
+  for (const ServerId id : unexposed_copies(site, victims)) victims[id] = Fate::kRestored;
+  std::set<ServerId> faulty = quarantined_of(site);
+  faulty.merge(byzantine_of(site));
+  std::set<ServerId> held;
+  for (const auto& [id, fate] : victims) {
+    replace_disk(id, fate);
+    faulty.insert(id);
+    if (fate != Fate::kRolledBack && !cluster_.machine(id).is_executor()) held.insert(id);
   }
-  const auto is_tolerated = [&](ServerId id) { return are_tolerated(victims, id); };
-  doomed_->is_lost = !std::ranges::all_of(victims, is_tolerated);
-  if (is_tolerated({fault.site, 0})) return;
-  probe<"site loses more than f disks under epoch recovery">();
-  if (!byzantine_of(fault.site).empty()) probe<"Byzantine server survives the loss of its site">();
-  const epochs::Epoch& now = cluster_.chain().current();
-  Checker& checker = env_.checker.of_epoch(now.number);
-  if (exemptions::may_count_as_new(now.config, checker.sites().listeners(fault.site),
-                                   env_.checker.agreed() != now.initial_state().position())) {
-    doomed_->new_in_epoch = now.number;
-    return checker.site_lost_memory(fault.site);
+  const auto is_tolerated = [&](ServerId id) { return are_tolerated(faulty, id); };
+  doomed_->is_lost = !std::ranges::all_of(faulty, is_tolerated);
+  if (is_tolerated({site, 0})) return;
+  note_lost(site);
+  probe<"site loses more than f disks">();
+  if (!byzantine_of(site).empty()) probe<"Byzantine server survives the loss of its site">();
+  const Quorums quorums = env_.config.sites[site].quorums();
+  if (held.size() + quorums.quorum() > quorums.peers) {
+    watch_quarantine(held, cluster_.chain().current().number);
   }
-  if (!are_tolerated(forgetful, {fault.site, 0})) watch_quarantine(now.number);
 }
 
-void DiskFaults::watch_quarantine(std::uint32_t epoch) {
+void DiskFaults::watch_quarantine(const std::set<ServerId>& servers, std::uint32_t epoch) {
   if (cluster_.chain().current().number > epoch) return;
-  for (const ServerId id : doomed_->voters) {
-    Machine& victim = cluster_.machine(id);
-    if (!victim.running() || is_in_quarantine(victim)) continue;
+  for (const ServerId id : servers) {
+    if (quarantine_in(cluster_.machine(id).disk().image()) != wire::QUARANTINE_NONE ||
+        !cluster_.machine(id).running()) {
+      continue;
+    }
     return env_.checker.violation("quarantine: server " + to_string(id) +
                                   " takes part in the epoch in which its site has lost its disks");
   }
-  env_.events.after(kQuarantineWatch, [this, epoch] { watch_quarantine(epoch); });
+  env_.events.after(kQuarantineWatch, [this, servers, epoch] { watch_quarantine(servers, epoch); });
+}
+
+void DiskFaults::replace_disk(ServerId server, Fate fate) {
+  Machine& victim = cluster_.machine(server);
+  if (fate == Fate::kWiped) {
+    victim.wipe();
+    env_.checker.server_lost_memory(server);
+    ++lost_disks_.wiped;
+  } else {
+    victim.restore();
+    victim.declare_restored(fate == Fate::kRestored);
+    env_.checker.server_rolled_back(server);
+    ++lost_disks_.rolled_back;
+  }
+  draw_loss_of_chain_file(victim);
+  lost_.insert(server);
+  if (!env_.tell) return;
+  env_.tell("the disk of server " + to_string(server), fate == Fate::kWiped ? "is empty"
+                                                       : fate == Fate::kRestored
+                                                           ? "is a declared copy"
+                                                           : "is an undeclared copy");
+}
+
+void DiskFaults::return_disk(ServerId server, Disk::Image original) {
+  cluster_.machine(server).replace_disk(std::move(original));
+  env_.checker.server_regained_disk(server);
+  lost_.erase(server);
+  if (env_.tell) env_.tell("the disk of server " + to_string(server), "has come back");
+}
+
+// A peer knows better only by what its disk holds of the original's last epoch, because it may
+// restart at any time.
+bool DiskFaults::would_confirm(const epochs::Member& peer, Fate fate, ServerId copy) const {
+  const Machine& host = cluster_.host(peer.key);
+  const Machine& original = cluster_.machine(copy);
+  const Disk::Image& store = fate == Fate::kKept ? host.disk().image() : host.backup();
+  const std::uint32_t epoch = epoch_in(original.disk().image());
+  if (env_.checker.distrusts(peer.id) || epoch_in(store) != epoch) return true;
+  wire::Life remembered;
+  if (epoch_in(original.backup()) == epoch) {
+    remembered = own_life_in(original.backup()).value_or(wire::OwnLife()).life();
+  }
+  const wire::Life known = life_of_peer_in(store, copy.server);
+  return std::pair(known.since(), known.count()) <=
+         std::pair(remembered.since(), remembered.count());
+}
+
+std::vector<ServerId> DiskFaults::unexposed_copies(SiteId site, const Fates& fates) const {
+  const epochs::Epoch& now = cluster_.chain().current();
+  const Quorums quorums = now.config.sites[site].quorums();
+  const auto fate_of = [&](ServerId id) { return fates.contains(id) ? fates.at(id) : Fate::kKept; };
+  std::vector<epochs::Member> voters = epochs::voters_of(now);
+  std::erase_if(voters, [site](const epochs::Member& voter) { return voter.id.site != site; });
+  // Such a site readmits its unadmitted stores, which then know nothing.
+  const bool heals = std::ranges::count_if(voters, [&](const epochs::Member& voter) {
+                       return fate_of(voter.id) == Fate::kKept;
+                     }) >= quorums.quorum();
+  std::vector<ServerId> copies;
+  for (const epochs::Member& copy : voters) {
+    if (fate_of(copy.id) != Fate::kRolledBack) continue;
+    const auto confirmers = std::ranges::count_if(voters, [&](const epochs::Member& peer) {
+      const Fate fate = fate_of(peer.id);
+      if (fate == Fate::kWiped || fate == Fate::kRestored) return heals;
+      return peer.id != copy.id && would_confirm(peer, fate, copy.id);
+    });
+    if (!exemptions::copy_is_exposed(quorums, static_cast<std::size_t>(confirmers))) {
+      copies.push_back(copy.id);
+    }
+  }
+  return copies;
 }
 
 std::optional<SiteId> DiskFaults::lost_site() const {
   return doomed_ && doomed_->is_lost ? std::optional(doomed_->site) : std::nullopt;
 }
 
-void DiskFaults::note_all_vote_in(SiteId site) {
-  if (lost_site() == site) doomed_->has_recovered = true;
+void DiskFaults::note_lost(SiteId site) {
+  lost_sites_.insert(site);
+  ever_lost_sites_.insert(site);
 }
 
 bool DiskFaults::may_lack_writes(ServerId server) {
-  return lost_of(server.site).contains(server) ||
-         (lost_site() == server.site && !doomed_->has_recovered);
+  return lost_of(server.site).contains(server) || is_lost(server.site);
 }
 
 bool DiskFaults::tolerates_loss_of(SiteId site) const {
@@ -375,7 +422,8 @@ bool DiskFaults::is_loss_noticed(SiteId site) const {
                doomed_->backed_up + exemptions::kNoticeableBatches;
   };
   const auto voters = std::ranges::count_if(cluster_.servers_of(site), has_voted);
-  return exemptions::loss_is_noticed(env_.config.sites[site], byzantine_of(site).size(),
+  return exemptions::cluster_tolerates_site_loss(env_.config, 0, has_silent_site()) &&
+         exemptions::loss_is_noticed(env_.config.sites[site], byzantine_of(site).size(),
                                      static_cast<std::size_t>(voters));
 }
 
@@ -401,9 +449,7 @@ std::set<ServerId> DiskFaults::lost_of(SiteId site) {
 
 std::set<ServerId> DiskFaults::tolerable(std::set<ServerId> outside) {
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
-    const bool is_lost =
-        lost_site() == site || (may_need_readmission(site) && is_site_in_quarantine(site));
-    if (!exemptions::faults_may_last(is_lost)) return {};
+    if (!exemptions::faults_may_last(lost_site() == site || awaits_readmission(site))) return {};
     const SiteConfig& each = env_.config.sites[site];
     std::set<ServerId> ill = lost_of(site);
     ill.merge(quarantined_of(site));

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -26,6 +27,8 @@ struct LostDisks {
 class DiskFaults {
  public:
   enum class Disks { kEmpty, kBackups, kDeclaredBackups };
+  using Fate = LoseDisks::Fate;
+  using Fates = std::map<ServerId, Fate>;  // A server that is not listed keeps its disk.
 
   // All references outlive it.
   DiskFaults(const Environment& environment, Random& random, const Cluster& cluster,
@@ -53,19 +56,28 @@ class DiskFaults {
   // time passes meanwhile.
   void rebuild_site(SiteId site);
 
+  // These two give a stopped server another disk, whatever its site tolerates.
+  void replace_disk(ServerId server, Fate fate);
+  void return_disk(ServerId server, Disk::Image original);
+  // The result holds the undeclared copies in this site that enough peers would confirm, if the
+  // stopped servers met these fates.
+  std::vector<ServerId> unexposed_copies(SiteId site, const Fates& fates) const;
+
   // The fault plan will lose disks of this site together, so its servers lose none on their own.
   void doom(SiteId site) { doomed_ = Doomed{site}; }
   bool is_doomed(SiteId site) const { return doomed_ && doomed_->site == site; }
   std::optional<SiteId> lost_site() const;  // This is the doomed site, once it has lost over f.
-  void note_all_vote_in(SiteId site);       // A lost site has then recovered.
+  // A site is lost between these two calls, and DeclareGone does not reach it meanwhile.
+  void note_lost(SiteId site);
+  void note_all_vote_in(SiteId site) { lost_sites_.erase(site); }
+  bool is_lost(SiteId site) const { return lost_sites_.contains(site); }
   // Whether this server or its whole site has lost state, and is not known to have recovered.
   bool may_lack_writes(ServerId server);
-  // Whether an operator may have to readmit this site. It need not be in quarantine at present.
+  // Whether an operator may have to readmit this site at any time, and whether that is so now.
   bool may_need_readmission(SiteId site) const;
-  // Whether the site has lost its disks in this epoch, so early that it may have skipped
-  // quarantine.
-  bool was_lost_unheard(SiteId site) const;
-  // Whether the site's Byzantine servers and those in quarantine are more than it tolerates.
+  bool awaits_readmission(SiteId site) const;
+  // Whether the site's servers that are Byzantine, in quarantine or recovering are more than it
+  // tolerates.
   bool is_site_in_quarantine(SiteId site) const;
 
   // The result holds the site's servers that have not yet recovered from state loss, or whose
@@ -86,10 +98,7 @@ class DiskFaults {
     Sequence backed_up = 0;
     bool is_tolerated = false;
     bool is_lost = false;
-    bool has_recovered = false;
-    std::optional<std::uint32_t> new_in_epoch = {};  // Too few sites had heard from it there.
-    std::vector<ServerId> victims = {};              // of LoseDisks
-    std::set<ServerId> voters = {};                  // These victims voted until they stopped.
+    Fates victims = {};  // of LoseDisks
   };
 
   std::set<ServerId> quarantined_of(SiteId site) const;
@@ -99,8 +108,9 @@ class DiskFaults {
   bool tolerates_loss_of(SiteId site) const;
   bool is_loss_noticed(SiteId site) const;
   void stop_victims(const LoseDisks& fault);
-  void replace_disks_of_victims(const LoseDisks& fault);
-  void watch_quarantine(std::uint32_t epoch);
+  void replace_disks_of_victims(SiteId site);
+  void watch_quarantine(const std::set<ServerId>& servers, std::uint32_t epoch);
+  bool would_confirm(const epochs::Member& peer, Fate fate, ServerId copy) const;
   // It compares the faulty members of the same kind as `like` (trusted nodes, executors or servers)
   // with the number that their site tolerates.
   bool are_tolerated(const std::set<ServerId>& faulty, ServerId like) const;
@@ -115,6 +125,8 @@ class DiskFaults {
   Supervisor& supervisor_;
   const Corruption& corruption_;
   std::set<ServerId> lost_;
+  std::set<SiteId> lost_sites_;
+  std::set<SiteId> ever_lost_sites_;
   std::optional<Doomed> doomed_;
   LostDisks lost_disks_;
 };

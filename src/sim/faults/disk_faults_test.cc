@@ -40,17 +40,33 @@ TEST(DiskFaults, ADoomedSiteKeepsItsDisksIfTheClusterToleratesNoFaultySite) {
 }
 
 TEST(DiskFaults, AServerInQuarantineCountsAsFaulty) {
-  ClusterConfig config = test_cluster(3, 3, LocalProtocol::kPaxos);
-  config.epoch_recovery = true;
-  const auto world = *World::make(config, {});
-  world->inject(Crash{{0, 2}});
-  EXPECT_TRUE(world->disk_faults().is_site_in_quarantine(1));
-  world->run_for(1s);
-  EXPECT_FALSE(world->disk_faults().is_site_in_quarantine(1));
+  const auto world = *World::make(test_cluster(3, 3, LocalProtocol::kPaxos), {});
+  const auto declare_restored = [&world](ServerId server) {
+    world->inject(Crash{server});
+    world->machine(server).declare_restored();
+    world->inject(Restart{server});
+  };
+  declare_restored({0, 2});
+  EXPECT_FALSE(world->disk_faults().is_site_in_quarantine(0));
   world->inject(LoseDisk{{0, 1}});
   EXPECT_EQ(world->disk_faults().lost_disks().wiped, 0U);
   world->inject(LoseDisk{{1, 1}});
   EXPECT_EQ(world->disk_faults().lost_disks().wiped, 1U);
+  declare_restored({0, 0});
+  EXPECT_TRUE(world->disk_faults().is_site_in_quarantine(0));
+}
+
+TEST(DiskFaults, CopiesAreUnexposedOnlyIfAQuorumKnowsNoBetter) {
+  const auto world = *World::make(test_cluster(1, 4), {});
+  world->start_clients();
+  world->run_for(100ms);
+  for (const auto& [id, machine] : world->machines()) world->inject(Backup{id});
+  world->run_for(200ms);
+  using enum DiskFaults::Fate;
+  DiskFaults::Fates fates{{{0, 0}, kRolledBack}, {{0, 1}, kRolledBack}, {{0, 2}, kWiped}};
+  EXPECT_TRUE(world->disk_faults().unexposed_copies(0, fates).empty());
+  fates[{0, 2}] = kRolledBack;
+  EXPECT_EQ(world->disk_faults().unexposed_copies(0, fates).size(), 3U);
 }
 
 }  // namespace

@@ -142,6 +142,8 @@ void FaultInjector::apply(const Upgrade& /*fault*/) {
   for (const auto& [key, host] : cluster_.hosts()) {
     if (host->running()) killed.push_back(host);
     supervisor_.crash(*host);
+    host->end_process();
+    host->remove_tokens();
   }
   *env_.is_upgraded = true;
   for (Machine* host : killed) supervisor_.start(*host);

@@ -445,7 +445,7 @@ struct Describe {
                                            : "its backups, undeclared");
   }
   std::string operator()(const LoseDisks& fault) const {
-    static constexpr const char* kFates[] = {"kept", "wiped", "restored"};
+    static constexpr const char* kFates[] = {"kept", "wiped", "restored", "rolled back"};
     std::string fates;
     for (const LoseDisks::Fate fate : fault.fates) {
       fates += std::string(kFates[static_cast<std::size_t>(fate)]) + ", ";

@@ -97,8 +97,7 @@ struct FailDisk {
 // The server stops, and what it stored is gone, damaged or as it was backed up last: unless as many
 // of its site lie, or have lost their memory and were not readmitted yet, as may be faulty. Then it
 // only stops. Damaged data is refused when the server is started, and put aside. Restart starts it.
-// Where servers only crash, the operator declares an old copy:
-// docs/protocols/state-loss.md#waiting-after-a-start.
+// Where servers only crash, the operator declares an old copy that no peer could expose.
 struct LoseDisk {
   enum class How { kWiped, kDamaged, kRolledBack };
   ServerId server;
@@ -117,11 +116,11 @@ struct LoseSite {
   bool on = true;
   bool is_declared = true;
 };
-// Under epoch recovery, any servers of a site stop, and come back on empty disks or on declared
-// copies, each from its last Backup. A Byzantine server keeps its disk, and so do all servers if
-// the cluster does not tolerate the loss of the site.
+// Any servers of a site stop, and come back on empty disks or on copies, each from its last Backup.
+// A Byzantine server keeps its disk, and so do all servers if the cluster does not tolerate the
+// loss of the site. The operator declares the copies that their peers could not expose.
 struct LoseDisks {
-  enum class Fate { kKept, kWiped, kRestored };
+  enum class Fate { kKept, kWiped, kRestored, kRolledBack };  // Only kRestored is declared.
   SiteId site = 0;
   std::vector<Fate> fates;  // by server
   bool on = true;
@@ -139,8 +138,9 @@ struct Rot {
   std::uint32_t nodes = 1;
   bool restarts = false;  // at once, so that it reads its records before it has replaced them
 };
-// No fault, but an event that faults should meet: all servers are killed, and get a program that
-// raises the cluster version. Those that were running start again at once.
+// No fault, but an event that faults should meet: all servers are killed, with their stores as
+// release 0.5 leaves them, and get a program that raises the cluster version. Those that were
+// running start again at once.
 struct Upgrade {};
 struct Block {  // nothing gets from any of these to any of those; the way back is not touched
   std::vector<ServerId> from;

@@ -5,14 +5,17 @@
 #include <string>
 
 #include "common/probe.h"
+#include "protocol/epochs/tickets.h"
+#include "server/replica/epoch/store_admission.h"
 #include "sim/checks/liveness.h"
-#include "sim/exemptions.h"
+#include "sim/cluster/stores.h"
 
 namespace steward::sim {
 namespace {
 
 constexpr Duration kStatusPause = 500ms;
-constexpr int kReportsBeforeReadmission = 3;
+constexpr int kReportsBeforeCommand = 3;
+constexpr int kReportsUntilOverdue = 20;
 constexpr Duration kLoadOnBareQuorum = 1s;
 
 bool all_correct_servers_vote_in(const World& world, SiteId site) {
@@ -25,38 +28,112 @@ bool all_correct_servers_vote_in(const World& world, SiteId site) {
   });
 }
 
+// The answers of this member can confirm others.
+bool can_confirm(const World& world, const epochs::Member& voter) {
+  const Machine& host = world.cluster().host(voter.key);
+  return host.running() && !host.is_corrupt() && is_admitted(host.disk().image());
+}
+
+bool can_confirm(const World& world, SiteId site) {
+  const epochs::Epoch& now = world.chain().current();
+  const auto able = std::ranges::count_if(epochs::voters_of(now), [&](const epochs::Member& voter) {
+    return voter.id.site == site && can_confirm(world, voter);
+  });
+  return able >= now.config.sites[site].quorums().quorum() &&
+         !world.disk_faults().awaits_readmission(site);
+}
+
+// A status is slow to simulate, and most of the time no server is missing.
+bool is_worth_a_look(const World& world) {
+  return std::ranges::any_of(epochs::voters_of(world.chain().current()), [&](const auto& voter) {
+    const Machine& host = world.cluster().host(voter.key);
+    return !host.running() || !is_admitted(host.disk().image()) ||
+           world.disk_faults().may_need_readmission(voter.id.site);
+  });
+}
+
+bool have_other_sites_a_quorum(const World& world, SiteId lost) {
+  const ClusterConfig& config = world.chain().current().config;
+  std::uint32_t able = 0;
+  for (SiteId site = 0; site < config.sites.size(); ++site) {
+    if (site != lost && can_confirm(world, site)) ++able;
+  }
+  return config.site_faults > 0 && able >= config.quorums().quorum();
+}
+
 }  // namespace
 
 Readmitter::Readmitter(World& world) : world_(world) { watch_status(); }
 
-// A site that has restarted may wait for the lost one, and is needed to order the change.
 void Readmitter::watch_status() {
   world_.after(kStatusPause, [this] { watch_status(); });
-  for (SiteId site = 0; site < world_.chain().current().config.sites.size(); ++site) {
-    int& reports = reports_[site];
-    reports = asks_for_readmission(site) ? reports + 1 : 0;
-    if (reports < kReportsBeforeReadmission) continue;
-    world_.inject(DeclareGone{site});
-    world_.reconfigurer().readmit(site);
+  const epochs::EpochPtr now = world_.chain().epochs().back();
+  Statuses statuses;
+  if (is_worth_a_look(world_)) {
+    for (const epochs::Member& voter : epochs::voters_of(*now)) {
+      Machine& host = world_.cluster().host(voter.key);
+      if (!host.running() || host.is_corrupt() || host.epoch() != now->number) continue;
+      statuses[voter.id] = host.server().status();
+    }
+  }
+  end_waits(statuses);
+  for (SiteId site = 0; site < now->config.sites.size(); ++site) {
+    DiskFaults& disks = world_.disk_faults();
+    if (disks.is_lost(site) && all_correct_servers_vote_in(world_, site)) {
+      disks.note_all_vote_in(site);
+    }
+    readmit_if_advised(site, statuses);
   }
 }
 
-bool Readmitter::asks_for_readmission(SiteId site) const {
-  const DiskFaults& disks = world_.disk_faults();
-  // `steward status` also prints the command for a site whose servers refuse each other.
-  if (disks.was_lost_unheard(site) &&
-      exemptions::unheard_site_needs_readmission(all_correct_servers_vote_in(world_, site))) {
-    return true;
+void Readmitter::end_waits(const Statuses& statuses) {
+  const epochs::Epoch& now = world_.chain().current();
+  std::map<Awaited, int> waits;
+  const auto note = [&](const Awaited& awaited) { waits[awaited] = waits_[awaited] + 1; };
+  for (const auto& [id, status] : statuses) {
+    if (!status.has_wait() || world_.disk_faults().may_lack_writes(id)) continue;
+    for (const ServerIndex peer : status.wait().servers()) {
+      if (!can_confirm(world_, now.member({id.site, peer}))) note({id.site, peer});
+    }
+    for (const SiteId site : status.wait().sites()) {
+      if (!can_confirm(world_, site)) note({site, std::nullopt});
+    }
   }
-  const auto asks = [this, site](const epochs::Member& member) {
-    Machine& host = world_.cluster().host(member.key);
-    return member.id.site == site && host.running() && !host.is_corrupt() &&
-           host.epoch() == world_.chain().current().number &&
-           host.server().status().quarantine().needs_readmission();
-  };
-  return disks.may_need_readmission(site) &&
-         std::ranges::any_of(world_.chain().current().members(), asks) &&
-         disks.is_site_in_quarantine(site);
+  waits_ = std::move(waits);
+  for (auto& [awaited, reports] : waits_) {
+    if (reports < kReportsBeforeCommand) continue;
+    reports = 0;
+    world_.inject(DeclareGone{awaited.first, awaited.second});
+  }
+}
+
+// Byzantine servers can hide that their site has no quorum, whose recovery is then overdue.
+void Readmitter::readmit_if_advised(SiteId site, const Statuses& statuses) {
+  const DiskFaults& disks = world_.disk_faults();
+  const epochs::Epoch& now = world_.chain().current();
+  const Quorums quorums = now.config.sites[site].quorums();
+  std::uint32_t unadmitted = 0;
+  std::uint32_t contradicted = 0;
+  bool is_beyond_peers = false;
+  for (const auto& [id, status] : statuses) {
+    if (id.site != site) continue;
+    if (!is_admitted(world_.cluster().host(now.member(id).key).disk().image())) ++unadmitted;
+    if (status.site_silence() == wire::SITE_LEARNS) ++contradicted;
+    is_beyond_peers =
+        is_beyond_peers || replica::waits_for_readmission(status.quarantine().reason());
+  }
+  const bool is_advised = is_beyond_peers || contradicted >= quorums.one_correct() ||
+                          unadmitted + quorums.quorum() > quorums.peers;
+  const bool may_be_overdue = unadmitted > 0 && disks.is_site_in_quarantine(site);
+  int& reports = reports_[site];
+  reports = disks.may_need_readmission(site) && (is_advised || may_be_overdue) ? reports + 1 : 0;
+  if (reports < (is_advised ? kReportsBeforeCommand : kReportsUntilOverdue) ||
+      !world_.checker().rules().has(Feature::kReconfiguration) ||
+      !have_other_sites_a_quorum(world_, site)) {
+    return;
+  }
+  reports = 0;
+  world_.reconfigurer().readmit(site);
 }
 
 bool demand_votes_in(World& world, SiteId site, Duration bound) {

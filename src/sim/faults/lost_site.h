@@ -1,26 +1,36 @@
-// What follows the loss of a site in a run: an operator readmits the site if it is in quarantine,
-// and the site has to vote again.
+// What follows the loss of a site in a run: an operator does what `steward status` advises, and the
+// site has to vote again.
 #pragma once
 
 #include <map>
+#include <optional>
+#include <utility>
 
 #include "sim/world.h"
 
 namespace steward::sim {
 
-// Readmitter is the operator of a cluster with epoch recovery, who watches the servers' status. In
-// any other cluster it does nothing. It does not move.
+// Readmitter is the operator who watches the servers' status. It declares a peer or a site gone
+// that others await, if that one really cannot answer and no old copy is waiting. It readmits a
+// site only if DiskFaults knows a reason, so a run fails if any other site needs that. It does not
+// move.
 class Readmitter {
  public:
   // `world` must not run after this object is gone.
   explicit Readmitter(World& world);
 
  private:
+  using Statuses = std::map<ServerId, wire::StatusReply>;
+  using Awaited = std::pair<SiteId, std::optional<ServerIndex>>;
+
   void watch_status();
-  bool asks_for_readmission(SiteId site) const;
+  void end_waits(const Statuses& statuses);
+  void readmit_if_advised(SiteId site, const Statuses& statuses);
 
   World& world_;
-  std::map<SiteId, int> reports_;  // So many times in a row has each site asked.
+  // These two count how many times in a row the status has asked for the command.
+  std::map<Awaited, int> waits_;
+  std::map<SiteId, int> reports_;
 };
 
 // The cluster is healed and at rest. It is a violation, and the result is false, unless every

@@ -4,14 +4,12 @@
 #include <memory>
 #include <vector>
 
-#include "common/features.h"
-
 namespace steward::sim {
 namespace {
 
 constexpr Duration kCopyingTime = 1s;  // Messages to the originals are gone by then.
 constexpr Duration kWaitForRecoveries = 10s;
-constexpr Duration kRevivalStep = 200ms;
+constexpr Duration kStepOfRestart = 200ms;
 
 std::vector<Machine*> hosts_of_members(const World& world) {
   std::vector<Machine*> hosts;
@@ -48,12 +46,13 @@ bool does_whole_cluster_vote(const World& world) {
 void restore_all_machines(World& world) {
   world.tell("FAULT all machines are restored from complete copies");
   const std::vector<Machine*> hosts = hosts_of_members(world);
-  for (Machine* host : hosts) world.supervisor().crash(*host);
-  world.run_for(kCopyingTime);
   for (Machine* host : hosts) {
-    world.supervisor().start(*host);
+    world.supervisor().crash(*host);
+    host->end_process();
   }
-  world.run_for(kRevivalStep);
+  world.run_for(kCopyingTime);
+  for (Machine* host : hosts) world.supervisor().start(*host);
+  world.run_for(kStepOfRestart);
 }
 
 void ask_for_snapshot(World& world, Machine& host) {
@@ -62,25 +61,20 @@ void ask_for_snapshot(World& world, Machine& host) {
   send_as_client(world, host, *world.chain().current().keys->operators.begin(), message);
 }
 
-void demand_revival(World& world, Random random, Duration bound) {
+void demand_restart_on_copies(World& world, Random random, Duration bound) {
   // The copy of a server that is still recovering from a lost disk would not be complete.
   const Duration give_up = world.now() + kWaitForRecoveries;
-  while (!does_whole_cluster_vote(world) && world.now() < give_up) world.run_for(kRevivalStep);
-  if (!does_whole_cluster_vote(world)) {
-    return world.miss_premise();
-  }
+  while (!does_whole_cluster_vote(world) && world.now() < give_up) world.run_for(kStepOfRestart);
+  if (!does_whole_cluster_vote(world)) return world.miss_premise();
   world.start_clients();
   world.run_for(Duration(random.below(500'000)));
   restore_all_machines(world);
-  for (Machine* host : hosts_of_members(world)) {
-    if (random.below(2) == 0) ask_for_snapshot(world, *host);
-  }
   for (const Duration end = world.now() + bound; !does_whole_cluster_vote(world);) {
     if (world.now() >= end)
-      return world.checker().violation("progress: attested copies do not vote");
-    world.run_for(kRevivalStep);
+      return world.checker().violation("progress: complete copies do not vote");
+    world.run_for(kStepOfRestart);
   }
-  world.run_for(kRevivalStep);
+  world.run_for(kStepOfRestart);
   world.stop_clients();
   (void)world.settle(bound);
 }

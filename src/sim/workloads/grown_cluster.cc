@@ -7,7 +7,6 @@
 #include "common/features.h"
 #include "common/probe.h"
 #include "sim/checks/liveness.h"
-#include "sim/exemptions.h"
 
 namespace steward::sim {
 namespace {
@@ -25,8 +24,10 @@ bool all_members_vote(World& world) {
   const epochs::Epoch& now = world.chain().current();
   return std::ranges::all_of(now.members(), [&](const epochs::Member& member) {
     Machine& host = world.cluster().host(member.key);
+    if (host.is_corrupt() || host.checker().distrusts(member.id)) return true;
     return host.running() && host.epoch() == now.number && host.server().voting() &&
-           host.server().status().site_silence() == wire::SITE_VOTES;
+           host.server().status().site_silence() == wire::SITE_VOTES &&
+           !host.server().status().has_quarantine();
   });
 }
 
@@ -49,20 +50,12 @@ void rebuild_first_site(World& world, bool key_folders_have_chain) {
   for (const epochs::Member& member : world.chain().current().members()) {
     if (member.id.site != 0) continue;
     if (key_folders_have_chain) world.cluster().host(member.key).back_up_key_folder();
-    if (exemptions::rebuilt_first_site_may_run_alone(key_folders_have_chain)) {
-      world.checker().distrust(member.id);
-    }
   }
   world.disk_faults().rebuild_site(0);
 }
 
 void demand_rebuilt_first_site(World& world, const FirstSiteLoss& loss, Duration bound) {
-  const auto has_lied = [&world](ServerId id) { return world.checker().distrusts(id); };
-  if (!exemptions::may_rebuild_first_site(
-          std::ranges::any_of(world.cluster().servers_of(0), has_lied)) ||
-      !world.checker().rules().has(Feature::kReconfiguration)) {
-    return world.miss_premise();
-  }
+  if (!world.checker().rules().has(Feature::kReconfiguration)) return world.miss_premise();
   Reconfigurer& changes = world.reconfigurer();
   changes.draw_changes(false);
   changes.resume();
@@ -88,10 +81,10 @@ void demand_rebuilt_first_site(World& world, const FirstSiteLoss& loss, Duration
   world.run_for(loss.cut_off);
   world.heal();
   clients.stop();
-  if (!world.settle(bound)) return;
   if (!comes_true(world, bound, [&] { return all_members_vote(world); })) {
-    world.checker().violation("progress: the rebuilt first site does not vote again");
+    return world.checker().violation("progress: the rebuilt first site does not vote again");
   }
+  (void)world.settle(bound);
 }
 
 }  // namespace steward::sim

@@ -18,8 +18,8 @@ void grow_to_three_sites(epochs::Draft& draft, const Reconfigurer::NewKey& new_k
 // Rebuilds the first site of such a cluster. Its clients go on, and know the current epoch.
 void rebuild_first_site(World& world, bool key_folders_have_chain);
 
-// Does both to a cluster that is at rest, which has to come to rest again. It does nothing beside a
-// Byzantine server, which could replay what its site has forgotten. Failures are violations.
+// Does both to a cluster that is at rest, which has to come to rest again. That needs a
+// Readmitter (sim/faults/lost_site.h). Failures are violations.
 void demand_rebuilt_first_site(World& world, const FirstSiteLoss& loss, Duration bound);
 
 }  // namespace steward::sim

@@ -1,6 +1,7 @@
 #include "sim/workloads/reconfigurer.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/probe.h"
@@ -79,6 +80,8 @@ void Reconfigurer::readmit(SiteId site) {
     if (member.id.site == site) absent.insert(member.key);
   }
   if (site_ == site) site_ = (site + 1) % static_cast<SiteId>(world_.config().sites.size());
+  // A cluster that began with one site has no other clients.
+  if (site_ == site) world_.clients(site).move_to(site + 1);
   world_.client_pool().expect_end_of_restore();
   begin([](epochs::Draft&, const NewKey&) {}, absent);
   if (phase_ == Phase::kIdle) world_.checker().violation("operator: a readmission is not valid");
@@ -227,7 +230,13 @@ void Reconfigurer::follow(const wire::ChangeResult& result, Sequence position) {
 void Reconfigurer::go_on() {
   const epochs::Chain& chain = world_.chain();
   progress_ = epochs::progress_of(chain, *proposal_, mark_, replies_);
-  if (progress_.waiting.empty()) return finish(progress_.ready, false);
+  const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
+  if (progress_.waiting.empty()) {
+    const auto has_answered = [this](const auto& voter) { return replies_.contains(voter.key); };
+    const bool has_tickets =
+        std::ranges::all_of(epochs::absent_voters(chain, *proposal_), has_answered);
+    return has_tickets || has_listened ? finish(progress_.ready, false) : ask_members();
+  }
   const auto joins = [&chain](const auto& one) {
     return !chain.current().has_member(one.member.key);
   };
@@ -235,17 +244,33 @@ void Reconfigurer::go_on() {
       random_.below(8) == 0) {
     return finish(progress_.ready, true);
   }
-  const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
   if (gives_up() || (has_listened && world_.now() >= proposed_at_ + patience_)) return give_up();
   if (world_.now() >= marked_at_ + kMarkAgainAfter && !progress_.is_fetching) {
     return order({}, [this](const auto& result, Sequence position) { follow(result, position); });
   }
+  ask_members();
+}
+
+void Reconfigurer::ask_members() {
+  const epochs::Chain& chain = world_.chain();
   const wire::EpochRequest request =
       epochs::ready_question(chain, *proposal_, mark_, world_.checker().rules());
-  for (const epochs::Member& member : epochs::awaited_members(chain, *proposal_)) {
+  std::vector<epochs::Member> members = epochs::awaited_members(chain, *proposal_);
+  std::ranges::copy(epochs::absent_voters(chain, *proposal_), std::back_inserter(members));
+  for (const epochs::Member& member : members) {
     world_.epoch_driver().ask_as_client(
         site_, member.key, request,
-        [this, key = member.key](auto reply) { replies_[key] = std::move(reply); });
+        [this, key = member.key](auto reply) { hear(key, std::move(reply)); });
+  }
+}
+
+// The change is not finished yet, so a store that notes it is older than its link.
+void Reconfigurer::hear(const Bytes& member, wire::EpochReply reply) {
+  if (phase_ != Phase::kPending) return;
+  replies_[member] = std::move(reply);
+  Machine& host = world_.cluster().host(member);
+  if (host.running() && !drafted_under_.has(Feature::kTickets)) {
+    host.witness(drafted_from_->number, proposal_->encoded());
   }
 }
 
@@ -267,7 +292,7 @@ void Reconfigurer::finish(const wire::AllReady& ready, bool is_early) {
 bool Reconfigurer::may_be_absent(const epochs::Member& member) const {
   if (world_.chain().current().has_member(member.key)) return true;
   return exemptions::joining_server_may_be_absent(
-      world_.config(), !world_.disk_faults().has_no_faulty_server(member.id.site));
+      !world_.disk_faults().has_no_faulty_server(member.id.site));
 }
 
 // It keeps the pending change, and lists these members as absent in the step that finishes it.

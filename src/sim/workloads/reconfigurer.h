@@ -1,8 +1,8 @@
 // An operator who changes the configuration of a simulated cluster, one change after the other, as
 // `steward cluster` does. It lists members as absent or withdraws a change when it has waited too
-// long. Now and then it tries to finish a change early, which the cluster has to refuse. It gives
-// up a change that an upgrade has overtaken. If a change needs several operators, it acts for those
-// of all sites in turn.
+// long, and it collects the tickets of absent voters that answer. Now and then it tries to finish a
+// change early, which the cluster has to refuse. It gives up a change that an upgrade has
+// overtaken. If a change needs several operators, it acts for those of all sites in turn.
 #pragma once
 
 #include <deque>
@@ -61,6 +61,8 @@ class Reconfigurer {
   void propose(epochs::Proposal proposal);
   void follow(const wire::ChangeResult& result, Sequence position);
   void go_on();
+  void ask_members();
+  void hear(const Bytes& member, wire::EpochReply reply);
   void finish(const wire::AllReady& ready, bool is_early);
   bool may_be_absent(const epochs::Member& member) const;
   void give_up();

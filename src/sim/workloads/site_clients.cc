@@ -61,7 +61,8 @@ SiteClients::SiteClients(SiteId site, const Environment& environment, const Work
       env_(environment),
       workload_(workload),
       carry_(std::move(carry)),
-      watch_(environment.keys.first_epoch(environment.config), environment.config.sites[site].name),
+      watch_(std::make_unique<client::EpochWatch>(environment.keys.first_epoch(environment.config),
+                                                  environment.config.sites[site].name)),
       users_(users_of(site, environment.config.sites.size(), workload)) {
   list_servers();
   for (User& user : users_) user.name = next_name_++;
@@ -92,13 +93,13 @@ ServerIndex SiteClients::index_of(const Bytes& server) const {
 }
 
 ServerId SiteClients::id_of(const Bytes& server) const {
-  return watch_.chain().current().keys->find_server(server).value();
+  return watch_->chain().current().keys->find_server(server).value();
 }
 
 void SiteClients::list_servers() {
-  const epochs::Epoch& now = watch_.chain().current();
+  const epochs::Epoch& now = watch_->chain().current();
   servers_.clear();
-  for (const ServerId id : client::servers_for(now.config, watch_.site())) {
+  for (const ServerId id : client::servers_for(now.config, watch_->site())) {
     servers_.push_back(now.member(id).key);
   }
 }
@@ -111,28 +112,37 @@ void SiteClients::watch_epochs(Ask ask, std::function<void()> connect) {
 }
 
 void SiteClients::tick_watch() {
-  ask_members(watch_.on_tick());
+  ask_members(watch_->on_tick());
   release_answers();
   for (const Bytes& server : servers_) {
     const bool is_held = std::ranges::find(held_, server, &Held::from) != held_.end();
-    if (is_held && !watch_.accepts(id_of(server))) send_probe(server);
+    if (is_held && !watch_->accepts(id_of(server))) send_probe(server);
   }
   env_.events.after(client::EpochWatch::kTick, [this] { tick_watch(); });
 }
 
 void SiteClients::ask_members(const std::vector<epochs::Member>& members) {
-  for (const epochs::Member& member : members) ask_(member.key, watch_.chain().request());
+  for (const epochs::Member& member : members) ask_(member.key, watch_->chain().request());
 }
 
 void SiteClients::hear(wire::EpochReply reply) {
   wire::ClientMessage message;
   *message.mutable_epoch_reply() = std::move(reply);
-  if (!watch_.on_answer(message)) return;
+  if (watch_->on_answer(message)) change_servers();
+}
+
+void SiteClients::move_to(SiteId site) {
+  if (site >= config().sites.size() || site == watch_->site()) return;
+  watch_ = std::make_unique<client::EpochWatch>(watch_->chain(), config().sites[site].name);
+  change_servers();
+}
+
+void SiteClients::change_servers() {
   list_servers();
   held_.clear();
-  const epochs::Epoch& now = watch_.chain().current();
-  client::Options cluster = client::options_for(now.config, watch_.site());
-  cluster.read_receipt = client::receipt_reader(now.config, watch_.site(), now.keys);
+  const epochs::Epoch& now = watch_->chain().current();
+  client::Options cluster = client::options_for(now.config, watch_->site());
+  cluster.read_receipt = client::receipt_reader(now.config, watch_->site(), now.keys);
   cluster.epoch_start = now.initial_state().position();
   cluster.epoch = now.number;
   for (client::Client& client : clients_) client.change_servers(cluster);
@@ -154,7 +164,7 @@ void SiteClients::connected(const Bytes& server) {
 }
 
 void SiteClients::disconnected(const Bytes& server) {
-  watch_.disconnected(id_of(server));
+  watch_->disconnected(id_of(server));
   std::erase_if(held_, [&server](const Held& one) { return one.from == server; });
   for (client::Client& client : clients_) {
     client::Output output;
@@ -168,9 +178,9 @@ void SiteClients::receive(std::size_t process, const Bytes& from,
                           const wire::ClientMessage& message) {
   if (!talks_to(from)) return;
   if (!ask_) return take(process, from, message);
-  ask_members(watch_.on_message(id_of(from), message));
+  ask_members(watch_->on_message(id_of(from), message));
   held_.push_back({process, from, message});
-  if (watch_.is_behind(id_of(from))) {
+  if (watch_->is_behind(id_of(from))) {
     std::erase_if(held_, [&from](const Held& one) { return one.from == from; });
   }
   release_answers();
@@ -178,9 +188,10 @@ void SiteClients::receive(std::size_t process, const Bytes& from,
 
 void SiteClients::release_answers() {
   if (held_.empty()) return;
-  if (watch_.is_in_doubt()) return probe<"client holds answers back while its epoch is in doubt">();
+  if (watch_->is_in_doubt())
+    return probe<"client holds answers back while its epoch is in doubt">();
   for (Held& one : std::exchange(held_, {})) {
-    if (watch_.accepts(id_of(one.from))) {
+    if (watch_->accepts(id_of(one.from))) {
       take(one.process, one.from, one.message);
     } else {
       held_.push_back(std::move(one));
@@ -274,7 +285,7 @@ void SiteClients::ask(std::size_t index) {
                  (user.operations - 1) * workload_.read_percent / 100;
   // Every fourth user keeps to the form with which it began, as the logs of release 0.3 show it.
   const ClusterConfig& believed =
-      follows_graph(index) ? watch_.chain().current().config : env_.config;
+      follows_graph(index) ? watch_->chain().current().config : env_.config;
   user.is_tracked = believed.accountability.enabled;
   user.payload = with_provenance(index, user.reading ? read_payload(user) : write_payload(user),
                                  !user.reading);
@@ -303,7 +314,7 @@ Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update)
     const auto had_graph = [](const auto& epoch) { return epoch->config.accountability.enabled; };
     kv::Request flag;
     flag.set_can_track(follows_graph(user) &&
-                       std::ranges::any_of(watch_.chain().epochs(), had_graph));
+                       std::ranges::any_of(watch_->chain().epochs(), had_graph));
     return payload + flag.SerializeAsString();
   }
   return kv::payload_of(std::move(payload), {update, true, "user" + std::to_string(user)},
@@ -525,7 +536,7 @@ void SiteClients::check_linearizable(const User& user, const kv::Response& respo
 void SiteClients::send(std::size_t process, const client::Send& send) {
   const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
   if (workload_.is_spread && send.message.has_update() && send.to.size() == 1) {
-    return carry_(process, watch_.chain().current().member(beside(process)).key, frame);
+    return carry_(process, watch_->chain().current().member(beside(process)).key, frame);
   }
   std::vector<Bytes> to;
   for (const ServerIndex server : send.to) to.push_back(servers_[server]);

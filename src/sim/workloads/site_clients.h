@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -55,8 +56,9 @@ class SiteClients {
   // servers that they now talk to are running.
   void watch_epochs(Ask ask, std::function<void()> connect);
   void hear(wire::EpochReply reply);
-  const ClusterConfig& config() const { return watch_.chain().current().config; }
-  std::uint32_t epoch() const { return watch_.chain().current().number; }
+  void move_to(SiteId site);  // They use that site's servers from then on. It needs watch_epochs.
+  const ClusterConfig& config() const { return watch_->chain().current().config; }
+  std::uint32_t epoch() const { return watch_->chain().current().number; }
 
   // Connections to the servers of the site, or with cross-site answers to all.
   bool talks_to(const Bytes& server) const { return std::ranges::count(servers_, server) > 0; }
@@ -150,6 +152,7 @@ class SiteClients {
   ServerIndex index_of(const Bytes& server) const;
   ServerId id_of(const Bytes& server) const;
   void list_servers();
+  void change_servers();
   void ask_members(const std::vector<epochs::Member>& members);
   void tick_watch();
   void send_probe(const Bytes& server);
@@ -173,8 +176,8 @@ class SiteClients {
   const Environment& env_;
   const Workload workload_;
   const Carry carry_;
-  client::EpochWatch watch_;  // All processes share it.
-  std::vector<Held> held_;    // while the epoch is in doubt
+  std::unique_ptr<client::EpochWatch> watch_;  // All processes share it.
+  std::vector<Held> held_;                     // while the epoch is in doubt
   Ask ask_;
   std::function<void()> connect_;
   std::vector<Bytes> servers_;  // their keys, by their index in a client
