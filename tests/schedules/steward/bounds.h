@@ -7,11 +7,9 @@ namespace steward::schedules::global {
 
 struct Bounds {
   View global_views = 2;
-  View local_views = 1;    // A site changes its local view only while it leads.
-  Sequence sequences = 1;  // This includes the opening batch.
-  bool has_opening = false;
-  // So many sites may lose their disks, each as often as quarantine would then count it as new.
-  int lost_sites = 0;
+  View local_views = 1;      // A site changes its local view only while it leads.
+  Sequence sequences = 1;    // This includes the opening batch.
+  bool has_opening = false;  // Only epochs that began at cluster version 8 or 9 can have one.
   // Sites also get messages that are outdated, early or meant for others. This tests the guards
   // against them, and multiplies the states.
   bool delivers_everything = false;

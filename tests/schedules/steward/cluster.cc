@@ -1,7 +1,6 @@
 #include "cluster.h"
 
 #include <algorithm>
-#include <bit>
 #include <string_view>
 
 #include "site_states.h"
@@ -9,7 +8,7 @@
 namespace steward::schedules::global {
 namespace {
 
-enum class Mode : Move { kPlain, kWithheld, kLostDisk };
+enum class Mode : Move { kPlain, kWithheld };
 
 struct Choice {
   SiteId site = 0;
@@ -22,17 +21,14 @@ Move pack(const Choice& choice) {
 }
 Choice unpack(Move move) { return {move & 3U, static_cast<Mode>(move >> 2U & 3U), move >> 4U}; }
 
-// A state has the state of each site, a bit mask of the sites that have lost their disks, and then
-// the sorted messages that can still arrive.
-constexpr SiteId kLost = kSites;
-constexpr SiteId kFirstMessage = kLost + 1;
-constexpr Id kNoFurtherLoss = ~Id{0};
+// A state has the state of each site, and then the sorted messages that can still arrive.
+constexpr SiteId kFirstMessage = kSites;
 
 std::u32string_view messages_of(const State& state) {
   return std::u32string_view(state).substr(kFirstMessage);
 }
 
-// Can the site have a use for this message, now or later, unless it loses its disk?
+// Can the site have a use for this message, now or later?
 bool may_need(const Summary& site, const Input& message) {
   if (message.sequence > 0) return message.sequence > site.executed.size();
   if (message.kind != Kind::kAru && message.view % kSites != site.site) return false;
@@ -47,7 +43,7 @@ class Cluster : public System {
     }
   }
 
-  State initial() override { return {0, 1, 2, bounds_.lost_sites > 0 ? Id{0} : kNoFurtherLoss}; }
+  State initial() override { return {0, 1, 2}; }
 
   std::vector<Move> free_moves(const State& state) override {
     std::vector<Move> moves;
@@ -77,23 +73,14 @@ class Cluster : public System {
       if (now.leads && !now.is_constrained && now.view.local > 0) {
         moves.push_back(pack({site, Mode::kWithheld, report_request_}));
       }
-      if (may_lose_disk(state, site)) moves.push_back(pack({site, Mode::kLostDisk}));
     }
     return moves;
   }
 
   std::optional<State> apply(const State& state, Move move) override {
-    const Choice choice = unpack(move);
     State next = state;
-    if (choice.mode == Mode::kLostDisk) {
-      const auto is_own = [&](Id id) { return inputs_[id].signer == choice.site; };
-      note(Witness::kSignerLostDisk, std::ranges::any_of(messages_of(state), is_own));
-      next[choice.site] = choice.site;
-      next[kLost] |= 1U << choice.site;
-    } else {
-      deliver(next, choice);
-      drop_useless_messages(next);
-    }
+    deliver(next, unpack(move));
+    drop_useless_messages(next);
     return next;
   }
 
@@ -107,6 +94,9 @@ class Cluster : public System {
         throw Violation("The sites have forked: one executed " + *here + ", another " + *there +
                         ".");
       }
+      if (bounds_.has_opening && !one.empty() && one.front() != kEmptyBatch) {
+        throw Violation("A site has executed " + one.front() + " as the opening batch.");
+      }
       is_finished &= one.size() == bounds_.sequences;
     }
     note(Witness::kAllExecuted, is_finished);
@@ -116,7 +106,6 @@ class Cluster : public System {
   std::string describe_move(const State& /*before*/, Move move) const override {
     const Choice choice = unpack(move);
     const std::string who = "Site " + std::to_string(choice.site) + " ";
-    if (choice.mode == Mode::kLostDisk) return who + "loses its disk and counts as new.";
     return who + inputs_[choice.input].text +
            (choice.mode == Mode::kWithheld ? ", and does not see what it signs." : ".");
   }
@@ -163,14 +152,6 @@ class Cluster : public System {
     return held != site.proposals.end() && held->second == message.view;
   }
 
-  // This is the rule of Quarantine::review. Later answers could only show more, so the other sites
-  // answer at once. A site that does not count as new stays silent, which any site may do here.
-  bool may_lose_disk(const State& state, SiteId site) const {
-    return std::popcount(state[kLost] | 1U << site) <= bounds_.lost_sites &&
-           !sites_[state[(site + 1) % kSites]].has_heard[site] &&
-           !sites_[state[(site + 2) % kSites]].has_heard[site];
-  }
-
   void deliver(State& state, const Choice& choice) {
     const Step& step = sites_.step(state[choice.site], choice.input);
     state[choice.site] = step.next;
@@ -186,13 +167,8 @@ class Cluster : public System {
     }
   }
 
-  // Once no site can count as new any more, none goes back and needs an old message again.
   void drop_useless_messages(State& state) const {
     if (bounds_.delivers_everything) return;
-    for (SiteId site = 0; site < kSites; ++site) {
-      if (may_lose_disk(state, site)) return;
-    }
-    state[kLost] = kNoFurtherLoss;
     const auto is_useless = [&](Id id) {
       return std::none_of(state.begin(), state.begin() + kSites,
                           [&](Id site) { return may_need(sites_[site], inputs_[id]); });

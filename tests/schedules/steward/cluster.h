@@ -5,11 +5,10 @@
 //   - A site does not see a message that it has signed until later, although others may. A
 //     Byzantine representative can do that, because it combines the shares.
 //   - A site restarts.
-//   - A site loses its disk and counts as new. Its old messages can still arrive.
 //   - A representative asks for local reports when a correct one would not.
 //
-// No two sites may execute different batches at one number. Until all sites have executed all
-// numbers, some step without a fault must change the state.
+// No two sites may execute different batches at one number, and an opening batch must be empty.
+// Until all sites have executed all numbers, some step without a fault must change the state.
 #pragma once
 
 #include <set>
@@ -28,7 +27,6 @@ enum class Witness {
   kGapFilled,
   kOpeningInLaterView,
   kProposalInLaterLocalView,
-  kSignerLostDisk,
 };
 
 struct Findings {

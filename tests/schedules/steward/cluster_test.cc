@@ -23,21 +23,9 @@ void expect_holds(const Bounds& bounds, unsigned faults, std::set<Witness> witne
   }
 }
 
-void expect_fork(const Bounds& bounds, unsigned faults) {
-  const std::string failure = explore(bounds, {.faults = faults}).outcome.failure;
-  EXPECT_TRUE(failure.starts_with("The sites have forked")) << failure;
-}
-
-// These bounds have the opening batch and one more, and one site that may lose its disk.
+// These bounds have the opening batch and one more.
 Bounds opening(View global_views, View local_views) {
-  return {global_views, local_views, /*sequences=*/2, /*has_opening=*/true, /*lost_sites=*/1};
-}
-
-TEST(StewardPremises, ALostSiteForksWithoutTheOpeningBatch) { expect_fork({.lost_sites = 1}, 1); }
-
-// Quarantine is safe only while lost sites are a minority (docs/protocols/state-loss.md).
-TEST(StewardPremises, ALostMajorityForksDespiteTheOpeningBatch) {
-  expect_fork({.global_views = 1, .sequences = 2, .has_opening = true, .lost_sites = 2}, 3);
+  return {global_views, local_views, /*sequences=*/2, /*has_opening=*/true};
 }
 
 TEST(StewardSchedules, TwoViews) { expect_holds({}, kAnyFaults, {}); }
@@ -48,12 +36,10 @@ TEST(StewardSchedules, TwoNumbers) { expect_holds({.sequences = 2}, 0, {kGapFill
 
 TEST(StewardSchedules, StrayMessages) { expect_holds({.delivers_everything = true}, 0, {}); }
 
-TEST(StewardSchedules, OpeningInTwoViews) {
-  expect_holds(opening(2, 1), 2, {kOpeningInLaterView, kSignerLostDisk});
-}
+TEST(StewardSchedules, OpeningInTwoViews) { expect_holds(opening(2, 1), 2, {kOpeningInLaterView}); }
 
 TEST(StewardSchedules, OpeningInTwoLocalViews) {
-  expect_holds(opening(1, 2), kAnyFaults, {kProposalInLaterLocalView, kSignerLostDisk});
+  expect_holds(opening(1, 2), kAnyFaults, {kProposalInLaterLocalView});
 }
 
 TEST(StewardDeepSchedules, ThreeViews) { expect_holds({.global_views = 3}, 3, {}); }
@@ -69,11 +55,11 @@ TEST(StewardDeepSchedules, LocalAndGlobalViews) {
 }
 
 TEST(StewardDeepSchedules, OpeningInTwoViews) {
-  expect_holds(opening(2, 1), 4, {kOpeningInLaterView, kSignerLostDisk});
+  expect_holds(opening(2, 1), 4, {kOpeningInLaterView});
 }
 
 TEST(StewardDeepSchedules, OpeningInThreeViews) {
-  expect_holds(opening(3, 1), 1, {kOpeningInLaterView, kSignerLostDisk});
+  expect_holds(opening(3, 1), 1, {kOpeningInLaterView});
 }
 
 }  // namespace

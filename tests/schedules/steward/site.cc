@@ -174,18 +174,13 @@ Summary Site::summary() const {
   for (const auto& [n, slot] : stored.slots()) {
     if (slot.proposal) summary.proposals[n] = slot.proposal->body.proposal().global_view();
   }
-  // This is the rule of IntegratedOrdering::has_heard_from.
-  for (SiteId other = 0; other < kSites; ++other) {
-    summary.has_heard[other] = core_->last_possible_vote() > hierarchy::Position{} ||
-                               core_->last_votes().of(other) > hierarchy::Position{};
-  }
   return summary;
 }
 
 // The key leaves out how an executed batch was ordered, and the changes to earlier global views.
 std::string Site::key() const {
   const Summary now = summary();
-  std::string key = now.has_heard.to_string();
+  std::string key;
   const auto add = [&key](auto... numbers) { ((key += std::to_string(numbers) + ","), ...); };
   add(self_, view_.global, view_.local, now.next, now.is_constrained);
   for (const std::string& name : executed_) key += name + ";";

@@ -2,7 +2,6 @@
 // once, and it gets a missing batch as soon as it asks. Not thread-safe.
 #pragma once
 
-#include <bitset>
 #include <deque>
 #include <map>
 #include <memory>
@@ -27,7 +26,6 @@ struct Summary {
   Sequence next = 0;  // A new batch would get this number. It is 0 if the site cannot propose.
   std::vector<std::string> executed;
   std::map<Sequence, View> proposals;  // These are the global views of the Proposals that it holds.
-  std::bitset<kSites> has_heard;       // These are its answers to sites in quarantine.
 };
 
 class Site {
