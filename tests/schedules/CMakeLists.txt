@@ -6,4 +6,4 @@ steward_library(core_schedules SOURCES core_group.cc core_host.cc core_steps.cc
 steward_test(schedules SOURCES cores_test.cc search_test.cc
   DEPS steward_core_schedules HEADERS wire JOINED SOAK DeepCores.*)
 add_subdirectory(steward)
-add_subdirectory(quarantine)
+add_subdirectory(state_loss)

@@ -10,7 +10,7 @@
 
 #include "../search.h"
 
-namespace steward::schedules::quarantine {
+namespace steward::schedules::state_loss {
 
 template <class Plain>
 using Words = std::array<Id, sizeof(Plain) / sizeof(Id)>;
@@ -42,19 +42,34 @@ struct Step {
   Move move() const { return static_cast<Move>(action) << 16 | who << 8 | number; }
 };
 
-using Set = std::uint8_t;  // Each bit stands for a site, a server or an epoch.
+using Set = std::uint8_t;  // Each bit stands for a site or a member.
 
 constexpr Set only(unsigned member) { return static_cast<Set>(1U << member); }
 constexpr Set all_below(unsigned end) { return static_cast<Set>((1U << end) - 1); }
 constexpr bool has(unsigned set, unsigned member) { return (set >> member & 1) != 0; }
 constexpr unsigned size_of(unsigned set) { return static_cast<unsigned>(std::popcount(set)); }
 
+// Lets a loop visit the members of a set in their order.
+class Members {
+ public:
+  explicit constexpr Members(unsigned set) : rest_(set) {}
+
+  Members begin() const { return *this; }
+  static Members end() { return Members(0); }
+  bool operator==(const Members&) const = default;
+  unsigned operator*() const { return static_cast<unsigned>(std::countr_zero(rest_)); }
+  void operator++() { rest_ &= rest_ - 1; }
+
+ private:
+  unsigned rest_;
+};
+
 inline std::string list(unsigned set) {
   std::string text;
-  for (unsigned member = 0; set >> member != 0; ++member) {
-    if (has(set, member)) text += (text.empty() ? "" : ", ") + std::to_string(member);
+  for (const unsigned member : Members(set)) {
+    text += (text.empty() ? "" : ", ") + std::to_string(member);
   }
   return text;
 }
 
-}  // namespace steward::schedules::quarantine
+}  // namespace steward::schedules::state_loss
