@@ -278,5 +278,27 @@ TEST_F(Outvoted, IsNoServerWhosePeersOnlyAsk) {
   EXPECT_FALSE(site_.at(3).is_outvoted());
 }
 
+TEST_F(Outvoted, IsAServerThatMeetsTheCopiesHoweverLongTheyHaveRun) {
+  for (ServerIndex server = 0; server < 3; ++server) {
+    for (int votes = 0; votes < 200; ++votes) site_.vote(server, {(server + 1) % 3});
+  }
+  site_.cut.clear();
+  for (ServerIndex server = 0; server < 3; ++server) site_.vote(server, {3});
+  site_.run();
+  EXPECT_TRUE(site_.at(3).is_outvoted());
+}
+
+TEST(NotOutvoted, IsAServerWhosePeersHaveRestartedWithoutIt) {
+  Site site(4, 1, true);
+  site.start_all();
+  for (ServerIndex server = 0; server < 3; ++server) site.vote(server, site.all_but(server));
+  site.cut = {{0, 3}, {1, 3}, {2, 3}};
+  for (ServerIndex runs = 0; runs < 6; ++runs) restart(site, runs % 3);
+  site.cut.clear();
+  for (ServerIndex server = 0; server < 3; ++server) site.vote(server, {3});
+  site.run();
+  EXPECT_TRUE(site.at(3).peers().outdated_voters().empty());
+}
+
 }  // namespace
 }  // namespace steward::ordering

@@ -152,6 +152,7 @@ class Forgetting {
       if (!one.up) continue;
       const bool told = site_.lost(server) > one.lost;
       EXPECT_TRUE(one.ever || !told) << "server " << server << " forgot nothing";
+      EXPECT_FALSE(site_.at(server).is_outvoted()) << "server " << server;
       if (!site_.at(server).voting()) continue;
       EXPECT_TRUE(told || one.known >= one.heard) << "server " << server << " forgot";
       one.known = one.heard;
