@@ -1,8 +1,10 @@
 #include "server/replica/epoch/store_admission.h"
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "common/check.h"
 #include "common/probe.h"
@@ -61,9 +63,17 @@ Status note_token(storage::Store& store, const epochs::Chain& chain, bool is_res
   return store.write(batch, true);
 }
 
+std::set<Bytes> voters_of_own_site(const epochs::Epoch& epoch, const Bytes& identity) {
+  const auto self = epoch.keys->find_server(identity);
+  if (!self) return {};
+  const std::vector<Bytes>& servers = epoch.keys->sites[self->site].servers;
+  return {servers.begin(), servers.end()};
+}
+
 // A link that lists the store is younger than it, so the store holds every promise that the server
-// has made since. An admitted store stays so, and only its run needs a confirmation. Before links
-// had tickets, however, a store could be admitted in an epoch that had already ended.
+// has made since. A store that only a recovery has admitted may replace one that voted in a later
+// epoch. Its witnesses rule that out only if the site still has the same voters. Before links had
+// tickets, a store could be admitted in an epoch that had already ended.
 Result<bool> is_admitted_after(const storage::Store& store, const step::layout::Stored& stored,
                                const wire::Ticket& own, Epochs all, Epochs entered) {
   const auto lists_it = [&own](const epochs::EpochPtr& epoch) {
@@ -72,7 +82,16 @@ Result<bool> is_admitted_after(const storage::Store& store, const step::layout::
   if (std::ranges::any_of(entered, lists_it)) return true;
   const bool was_admitted = stored.quarantine.value().reason() == wire::QUARANTINE_NONE &&
                             !stored.own_life.value_or(wire::OwnLife()).amnesiac();
-  if (was_admitted && !entered.front()->link.tickets().empty()) return true;
+  if (was_admitted && !entered.front()->link.tickets().empty()) {
+    const auto voters = voters_of_own_site(*all[entered.front()->number - 1], own.key());
+    const auto has_same_voters = [&](const epochs::EpochPtr& epoch) {
+      return voters_of_own_site(*epoch, own.key()) == voters;
+    };
+    const bool is_founded = stored.founding && epochs::admits(stored.founding->tickets(), own) &&
+                            !stored.founding->signatures().empty();
+    return is_founded || std::ranges::any_of(all, lists_it) ||
+           std::ranges::all_of(entered, has_same_voters);
+  }
   return has_witnessed_any(store, was_admitted ? all : entered);
 }
 
