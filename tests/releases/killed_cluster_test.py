@@ -95,16 +95,11 @@ class LateSite(KilledCase):
 
     def test_the_others_upgrade_once_it_is_declared_gone_and_it_follows(self):
         cluster = self.cluster
-        cluster.file.write_text('recovery = "strict"\n' + cluster.file.read_text())
-        late = [one for one in cluster.all_servers() if one[0] == 2]
+        late = cluster.servers_of(2)
         self.start_without_raise([one for one in cluster.all_servers() if one not in late])
-        # The statement counts only for the servers that wait already.
-        wait_for("all servers that vote wait for the site", lambda: all(
-            report["waits_for"]["sites"] == [2] for (site, server), report in cluster.reports().items()
-            if server < cluster.voters_at(site)))
-        self.assertIn("steward gone", str(cluster.health()[1]["problems"]))
-
-        cluster.run_as("operator", "gone", "--site", "2")
+        wait_for("status prints the command",
+                 lambda: "steward gone --site" in str(cluster.health()[1]["problems"]))
+        cluster.declare_gone([one for one in cluster.voters() if one not in late], site=2)
         cluster.start_gateways()
         self.assertEqual(self.last_answer(0), self.record["last"]["answer"])
 

@@ -38,7 +38,7 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
         cluster = cls(steward, directory, record["wide"], record["local"], record["sites"],
                       shaped=False)
         cluster.logs.mkdir()
-        if not cluster.file.with_suffix(".chain").exists() and "pending" not in record:
+        if not any(directory.rglob("cluster.chain")) and "pending" not in record:
             cluster._move_to_free_ports()
         ports = re.findall(r"gateway_port = (\d+)", cluster.file.read_text())
         cluster.gateway_ports = [int(one) for one in ports]
@@ -70,8 +70,10 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
         self.file.write_text(text)
 
     def all_servers(self) -> list[ServerId]:
-        return [(site, server) for site in range(len(self.sites))
-                for server in range(self.servers_at(site))]
+        return [one for site in range(len(self.sites)) for one in self.servers_of(site)]
+
+    def servers_of(self, site: int) -> list[ServerId]:
+        return [(site, server) for server in range(self.servers_at(site))]
 
     def holders(self) -> list[ServerId]:
         """All servers but the trusted nodes, which hold no state."""
@@ -116,6 +118,30 @@ class ReleaseCluster(ChangingCluster):  # type: ignore[misc]
         self._expected_dead.add(client)
         self._signal(self._processes[client], how)
         return self._processes[client].wait(timeout=PATIENCE_S)
+
+    def kill_processes(self, names: Optional[list[str]] = None) -> None:
+        """By default, this kills all servers and gateways."""
+        names = list(self._processes) if names is None else names
+        self._expected_dead.update(names)
+        running = [self._processes[name] for name in names if self._processes[name].poll() is None]
+        for process in running:
+            self._signal(process, signal.SIGKILL)
+        for process in running:
+            process.wait()
+
+    def declare_gone(self, waiting: list[ServerId], site: int, server: Optional[int] = None) -> None:
+        """Runs `steward gone` for a site or one of its servers. The statement counts only for the
+        servers that wait already, so this first waits until `waiting` await nobody else."""
+        kind, awaited = ("sites", site) if server is None else ("servers", server)
+
+        def all_wait() -> bool:
+            reports = self.reports()
+            return all(one in reports and reports[one]["waits_for"][kind] == [awaited]
+                       for one in waiting)
+
+        wait_for(f"{waiting} wait for the {kind} [{awaited}]", all_wait)
+        self.run_as("operator", "gone", f"--site={site}",
+                    *([] if server is None else [f"--server={server}"]))
 
     def stored_commands(self, site: int, server: int) -> bytes:
         """What `steward backup --data` finds in the directory of a stopped server."""

@@ -33,11 +33,12 @@ class OldCluster(unittest.TestCase):
     wide = "paxos"
     local = "pbft"
     sites = 3
+    top = ()
 
     def setUp(self):
         directory = self.enterContext(tempfile.TemporaryDirectory(prefix="steward-test-"))
         self.cluster = cluster = ReleaseCluster(OLD, directory, self.wide, self.local, self.sites,
-                                                shaped=False)
+                                                shaped=False, top=self.top)
         self.addCleanup(cluster.stop)
         cluster.write_file()
         cluster.make_keys("--client=early")
@@ -86,13 +87,14 @@ class Recipe:
         cluster.stop()
         self.stop_writers()
 
-    def install_and_start(self, servers):
-        """Step 3."""
+    def install_and_start(self, servers, end_wait=lambda: None):
+        """Step 3. `end_wait` runs the commands without which no client is served."""
         cluster = self.cluster
         cluster.steward = NEW
         cluster.start_gateways()
         cluster.start_servers(servers)
         started = time.monotonic()
+        end_wait()
         with connect(cluster.gateway_ports[0]) as redis:
             self.assertEqual(redis.command("INCR", "served"), 1)
         print(f"\n{self.id()}: a client was served {time.monotonic() - started:.1f} s after the "
@@ -140,7 +142,15 @@ class Recipe:
         cluster = self.cluster
         self.stop_everything(signal.SIGKILL)
         late = [one for one in cluster.all_servers() if one == (0, 2) or one[0] == 2]
-        self.install_and_start([one for one in cluster.all_servers() if one not in late])
+
+        def declare_them_gone():
+            voters = [one for one in cluster.voters() if one not in late]
+            if cluster.is_trusted_node(0, 2):  # Under PBFT, nobody waits for a server.
+                cluster.declare_gone([(0, 0), (0, 1)], site=0, server=2)
+            cluster.declare_gone(voters, site=2)
+
+        self.install_and_start([one for one in cluster.all_servers() if one not in late],
+                               declare_them_gone)
         self.check_writes(1)
         self.write_at([0])
         cluster.start_servers(late)
@@ -183,9 +193,25 @@ class LoneServer(OldCluster):
         self.check_writes(0)
         cluster.wait_equal()
 
+        # The store's token does not get in the way of the later upgrade.
+        cluster.stop()
+        cluster.steward = NEW
+        cluster.start_servers()
+        cluster.start_gateways()
+        cluster.wait_connected()
+        self.check_writes(0)
+
 
 class LoneTrustedNode(LoneServer):
     local = "trusted"
+
+
+class LoneServerWithQuarantine(LoneServer):
+    """In this mode, the release reads the record to which the new one has added a token."""
+
+    sites = 3
+    local = "pbft+single+single"
+    top = ('recovery = "epoch"',)
 
 
 class EarlyClients(OldCluster):
