@@ -46,3 +46,22 @@ foreach(kind 0-accountability 1-steward 2-composed 3-trusted 4-composed 5-paxos 
 endforeach()
 fixture_test(late_servers killed_cluster LateServers killed 8-accountability)
 fixture_test(late_site killed_cluster LateSite killed 7-composed)
+
+# stopped_test(CLASS KIND TIER): a cluster of 0.5 in quarantine, in recovery or during a change.
+function(stopped_test class kind tier)
+  fixture_test(data stopped_cluster ${class} stopped ${kind})
+  set_tests_properties(releases.data_stopped_${kind} PROPERTIES LABELS ${tier})
+endfunction()
+
+stopped_test(Quarantine quarantine ci)
+stopped_test(Contradicted contradicted soak)
+stopped_test(StewardQuarantine steward-quarantine soak)
+stopped_test(Recovery recovery ci)
+stopped_test(StewardRecovery steward-recovery soak)
+stopped_test(Finished finished ci)
+stopped_test(Finished trusted-finished soak)
+stopped_test(Switching switching soak)
+stopped_test(Missed missed soak)
+stopped_test(Modes modes ci)
+stopped_test(StewardIdle steward-idle ci)
+stopped_test(Unused unused ci)
