@@ -2,9 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "server/step/store_layout.h"
-#include "storage/testing/memory_store.h"
-
 namespace steward::ordering {
 namespace {
 
@@ -43,12 +40,7 @@ class StartWaitTest : public ::testing::Test {
   void wait_long() {
     for (int round = 0; round < 1000; ++round) wait_.on_timer();
   }
-  std::optional<wire::StartRecord> stored_record() {
-    EXPECT_TRUE(store_.write(std::exchange(box_.output(), {}).write, true));
-    return step::layout::load(store_).value().start;
-  }
 
-  storage::testing::MemoryStore store_;
   const ClusterConfig config_ = steward_config();
   step::Outbox box_{{0, 0}, 4};
   StartWait wait_{config_, kWaitNonce, Confirmation::kNeeded, {}, box_};
@@ -116,16 +108,19 @@ TEST_F(StartWaitTest, OnlyAConfirmedRunOrTheOnlySiteDoesNotWait) {
 // The server learns while it waits, and would then seem to remember the votes that it has lost.
 TEST_F(StartWaitTest, ARestartDuringTheWaitComparesWhatTheDiskHeldAtFirst) {
   EXPECT_TRUE(box_.output().sync);
-  StartWait again(config_, kWaitNonce + 1, Confirmation::kNeeded, stored_record(), box_);
+  wire::StartRecord stored;
+  ASSERT_TRUE(stored.ParseFromString(box_.output().write.puts.at(0).second.value()));
+  box_.output() = {};
+  StartWait again(config_, kWaitNonce + 1, Confirmation::kNeeded, stored, box_);
   again.start({0, 50});
   EXPECT_EQ(again.remembered().sequence, 10U);
 
   wait_.erase_record_if_ended();
-  EXPECT_TRUE(stored_record());
+  EXPECT_TRUE(box_.output().write.empty());
   for (const SiteId site : {1U, 2U}) quorum_answers(site, answer(10, 10));
   EXPECT_TRUE(ends_at(10));
   wait_.erase_record_if_ended();
-  EXPECT_FALSE(stored_record());
+  EXPECT_EQ(box_.output().write.erase_ranges.size(), 1U);
 }
 
 TEST_F(StartWaitTest, AnswersToAnEarlierRunDoNotCount) {

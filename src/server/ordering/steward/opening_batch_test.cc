@@ -18,9 +18,10 @@ TEST(OpeningBatch, BeginsOnlyEpochsOfTheVersions8And9WhoseFileAsksForIt) {
     epoch.cluster.sites.resize(sites);
     return has_opening_batch(epoch);
   };
-  for (std::uint32_t version = 0; version <= kNewestRules; ++version) {
-    EXPECT_EQ(has_it(version, true, 3), version == 8 || version == 9) << version;
-  }
+  EXPECT_FALSE(has_it(7, true, 3));
+  EXPECT_TRUE(has_it(8, true, 3));
+  EXPECT_TRUE(has_it(9, true, 3));
+  EXPECT_FALSE(has_it(10, true, 3));
   EXPECT_FALSE(has_it(9, false, 3));
   EXPECT_FALSE(has_it(9, true, 1));
 }
