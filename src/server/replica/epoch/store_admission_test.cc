@@ -27,6 +27,7 @@ class StoreAdmission : public testing::AdmissionPartTest {
     step::layout::put_quarantine(record, batch);
     write(batch);
   }
+  void replace_peer() { ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({0, 1}))); }
   void leave_amnesiac_life() {
     wire::OwnLife life;
     life.set_amnesiac(true);
@@ -111,9 +112,34 @@ TEST_F(StoreAdmission, AnEmptyStoreIsNotAdmittedByTheTicketOfTheLostOne) {
   EXPECT_EQ(reason_at_start(), wire::QUARANTINE_EMPTY);
 }
 
-TEST_F(StoreAdmission, AnAdmittedStoreStaysSoThroughALinkThatLacksIt) {
+// No list has the store's token, as after a recovery.
+TEST_F(StoreAdmission, AnUnlistedStoreStaysAdmittedOnlyWhileItsSiteKeepsItsVoters) {
   testing::skip_founding(store_);
   begin_next_epoch();
+  EXPECT_EQ(reason_at_start(), wire::QUARANTINE_NONE);
+  begin_next_epoch();
+  replace_peer();
+  EXPECT_EQ(reason_at_start(), wire::QUARANTINE_UNLISTED);
+}
+
+TEST_F(StoreAdmission, AStoreThatTheFoundingHasListedStaysAdmittedAmongOtherVoters) {
+  memory_ = testing::skip_founding(store_);
+  storage::WriteBatch batch;
+  step::layout::put_founding(signed_by_all(proposed_founding()), batch);
+  write(batch);
+  for (int changes = 1; changes <= 2; ++changes) {
+    replace_peer();
+    EXPECT_EQ(reason_at_start(), wire::QUARANTINE_NONE) << changes;
+  }
+}
+
+TEST_F(StoreAdmission, AStoreThatAnEarlierLinkHasListedStaysAdmittedAmongOtherVoters) {
+  prepare();
+  cluster_.list(ticket());
+  begin_next_epoch();
+  prepare();
+  cluster_.list(epochs::make_ticket(key_, 1, 1));
+  replace_peer();
   EXPECT_EQ(reason_at_start(), wire::QUARANTINE_NONE);
 }
 
