@@ -59,14 +59,16 @@ bool EpochWatch::accepts(ServerId server) const {
   return chain_.current().number == 0 || level_.contains(server) || ahead_.contains(server);
 }
 
+// An empty server that hears nobody says so too, so the other servers must be no quorum.
 bool EpochWatch::awaits_founding() const {
+  const auto blocking = [](const Quorums& group) { return group.peers - group.quorum() + 1; };
   const ClusterConfig& config = chain_.current().config;
   std::map<SiteId, std::uint32_t> voters;
   for (const ServerId server : unfounded_) ++voters[server.site];
-  const auto sites = std::ranges::count_if(voters, [&config](const auto& entry) {
-    return entry.second >= config.sites[entry.first].quorums().one_correct();
+  const auto sites = std::ranges::count_if(voters, [&](const auto& entry) {
+    return entry.second >= blocking(config.sites[entry.first].quorums());
   });
-  return sites >= (config.cross_site_answers ? config.quorums().one_correct() : 1);
+  return sites >= (config.cross_site_answers ? blocking(config.quorums()) : 1);
 }
 
 std::vector<epochs::Member> EpochWatch::on_message(ServerId from,

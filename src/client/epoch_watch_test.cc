@@ -122,6 +122,19 @@ TEST_F(EpochWatchTest, BelievesThatTheFoundingIsAwaitedWhileACorrectServerSaysSo
   EXPECT_EQ(watch_.unfounded(), (std::set<ServerId>{{2, 2}}));
 }
 
+TEST_F(EpochWatchTest, OneEmptyPaxosServerDoesNotShowThatTheFoundingIsAwaited) {
+  ClusterConfig config = cluster_.now().config;
+  config.sites[2].protocol = LocalProtocol::kPaxos;
+  EpochWatch watch(epochs::Chain(config, cluster_.now().keys), "site2");
+  wire::ClientMessage message;
+  message.mutable_query_reply()->set_id(wire::kEpochProbeId);
+  message.mutable_query_reply()->set_awaits_founding(true);
+  (void)watch.on_message({2, 0}, message);
+  EXPECT_FALSE(watch.awaits_founding());
+  (void)watch.on_message({2, 1}, message);
+  EXPECT_TRUE(watch.awaits_founding());
+}
+
 TEST_F(EpochWatchTest, AClusterWithALinkNeverAwaitsItsFounding) {
   for (ServerIndex server = 0; server < 4; ++server) hear({2, server}, 0, true);
   ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({0, 0})));

@@ -60,6 +60,7 @@ class FoundingRun {
     const auto record = load_founding_record(own_.files, own_.chain);
     if (!record) return record.error();
     if (*record) return resume(**record);
+    if (const std::set<ServerId> used = used_executors(); !used.empty()) return refuse_used(used);
     const auto list = have_list_signed();
     if (!list) return list.error();
     // Once a server has the list, the cluster may acknowledge writes.
@@ -87,6 +88,45 @@ class FoundingRun {
   std::string name(const char* field, const std::set<ServerId>& servers) {
     for (const ServerId id : servers) report_[field].push_back(epoch().member(id).name());
     return process::labels_of(epoch(), servers);
+  }
+
+  Error refuse_used(const std::set<ServerId>& used) {
+    return bad_input(
+        fmt::format("the stores of {} have been used, so this cluster is not new and cannot be "
+                    "founded: keep their data, and see `steward status`",
+                    name("used", used)));
+  }
+
+  // Executors sign nothing, so nobody waits for them. They may still hold all the data.
+  std::set<ServerId> used_executors() {
+    std::vector<epochs::Member> executors = epoch().members();
+    std::erase_if(executors, [](const auto& one) { return one.role != epochs::Role::kExecutor; });
+    wire::ClientMessage question;
+    question.mutable_status_request()->set_id(1);
+    std::set<ServerId> used;
+    for (const auto& [key, answer] : poll_.ask(executors, question, kPatienceWithVoter)) {
+      if (answer.status_reply().sequence() > 0) used.insert(epoch().keys->find_server(key).value());
+    }
+    return used;
+  }
+
+  // Stores that have been replaced since they signed can only recover from a quorum.
+  Status check_replaced(const FoundingReplies& replies) {
+    std::set<ServerId> replaced;
+    std::set<Bytes> admitted;
+    for (const auto& [id, reply] : replies) {
+      if (reply.is_unused()) replaced.insert(id);
+      if (!reply.is_unused()) admitted.insert(epoch().member(id).key);
+    }
+    if (replaced.empty()) return {};
+    const std::string what = fmt::format("the stores of {} were replaced during the founding",
+                                         process::labels_of(epoch(), replaced));
+    if (!epoch().is_quorum(admitted)) {
+      return bad_input(what + ", and the others are no quorum: start those servers on their " +
+                       "earlier data directories, or create the cluster again with new keys");
+    }
+    process::remark("note: {}; `steward status` shows how they return\n", what);
+    return {};
   }
 
   // Pauses before the next round, and fails if the timeout has passed.
@@ -120,16 +160,11 @@ class FoundingRun {
   Result<wire::Founding> have_list_signed() {
     for (wire::Founding list;;) {
       const FoundingRound round = judge_founding(own_.chain, list, ask(list));
-      if (!round.used.empty()) {
-        return bad_input(
-            fmt::format("the stores of {} have been used, so this cluster is not new and cannot be "
-                        "founded: keep their data, and see `steward status`",
-                        name("used", round.used)));
-      }
+      if (!round.used.empty()) return refuse_used(round.used);
       if (!round.split.empty()) {
         return bad_input(
             fmt::format("an earlier founding cannot be finished, because a store has been replaced "
-                        "since, or two commands have proposed different lists. Every server says "
+                        "since, or two commands have proposed different lists. Every voter says "
                         "that its store holds nothing. Stop {}, erase their data directories, "
                         "start them again, and repeat `steward cluster found`; {}",
                         name("to_erase", round.split), wire::kFoundingAdvice));
@@ -149,7 +184,8 @@ class FoundingRun {
       const std::set<ServerId> missing = voters_missing(own_.chain, replies);
       const std::set<ServerId> awaiting = voters_awaiting(list, replies);
       const bool are_all_admitted = missing.empty() && awaiting.empty();
-      if (are_all_admitted && std::exchange(were_all_admitted, true)) return {};
+      if (are_all_admitted && std::exchange(were_all_admitted, true))
+        return check_replaced(replies);
       if (are_all_admitted) continue;
       if (Status waited = wait_for(missing, awaiting, "has not taken the signed list"); !waited)
         return waited;
@@ -165,7 +201,10 @@ class FoundingRun {
       const std::set<ServerId> missing = voters_missing(own_.chain, replies);
       if (missing.empty()) return founded_already(record.path);
       if (Clock::now() - begun_ < kPatienceWithVoter) continue;
-      process::remark("note: these servers do not answer: {}\n", name("missing", missing));
+      process::remark(
+          "note: these servers do not answer: {}. If the founding was interrupted, start them, and "
+          "repeat this command\n",
+          name("missing", missing));
       return founded_already(record.path);
     }
   }

@@ -152,7 +152,7 @@ void erase_passed(Sequence position, storage::WriteBatch& batch) {
 }
 
 void erase_epoch(storage::WriteBatch& batch) {
-  for (const char letter : std::string_view("EFGLWXbefgilprsvwxyz")) {
+  for (const char letter : std::string_view("EGLWXbefgilprsvwxyz")) {
     erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
   }
 }

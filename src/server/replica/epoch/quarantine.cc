@@ -51,8 +51,9 @@ ordering::Confirmation Quarantine::open(const step::layout::Stored& stored) {
   holds_ = record_.reason() != wire::QUARANTINE_NONE && !is_leaving_;
   const auto is_of_batch = [](const agreement::Record& record) { return record.sequence > 0; };
   const bool has_batches = stored.snapshot > 0 || std::ranges::any_of(stored.records, is_of_batch);
-  founder_.open(stored.founding, holds_ && record_.reason() == wire::QUARANTINE_EMPTY &&
-                                     epoch_number() == 0 && !has_batches);
+  founder_.open(
+      epoch_number() == 0 ? stored.founding : std::nullopt,
+      holds_ && record_.reason() == wire::QUARANTINE_EMPTY && epoch_number() == 0 && !has_batches);
   if (is_leaving_) return ordering::Confirmation::kByRecovery;
   return is_run_confirmed() ? ordering::Confirmation::kGiven : ordering::Confirmation::kNeeded;
 }

@@ -50,13 +50,16 @@ Result<wire::QuarantineReason> reason_at_first_opening(const storage::Store& sto
 Status note_token(storage::Store& store, const epochs::Chain& chain, bool is_restored,
                   std::uint64_t token, wire::Quarantine& record) {
   storage::WriteBatch batch;
-  if (is_restored) {
-    if (!waits_for_readmission(record.reason())) record.set_reason(wire::QUARANTINE_RESTORED);
-    batch.erase_ranges.emplace_back(kWitnessedPrefix, "Q");
-  } else {
+  if (record.token() == 0) {
     const auto reason = reason_at_first_opening(store, chain);
     if (!reason) return reason.error();
     record.set_reason(*reason);
+  }
+  if (is_restored) {
+    const bool is_known =
+        record.reason() == wire::QUARANTINE_EMPTY || waits_for_readmission(record.reason());
+    if (!is_known) record.set_reason(wire::QUARANTINE_RESTORED);
+    batch.erase_ranges.emplace_back(kWitnessedPrefix, "Q");
   }
   record.set_token(token);
   step::layout::put_quarantine(record, batch);
@@ -92,6 +95,9 @@ Result<bool> is_admitted_after(const storage::Store& store, const step::layout::
     return is_founded || std::ranges::any_of(all, lists_it) ||
            std::ranges::all_of(entered, has_same_voters);
   }
+  // Release 0.3 wrote no notes. The final state shows that the server has seen the change finish.
+  if (was_admitted && stored.passed.contains(entered.front()->initial_state().position()))
+    return true;
   return has_witnessed_any(store, was_admitted ? all : entered);
 }
 
