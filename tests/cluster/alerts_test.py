@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from bit_rot_test import flip_a_bit_of, value
-from cluster_case import wait_for
+from cluster_case import PATIENCE_S, wait_for
 from monitored_case import MonitoredCase, fetch, free_ports
 
 CHECKPOINTS = ("checkpoint_interval = 16", "wide_checkpoint_interval = 16", "wide_window = 8")
@@ -121,6 +121,31 @@ class CutOff(MonitoredCase):
             self.cluster.cut(1, heal=True)
             self.cluster.cut(2, heal=True)
             self.expect()
+
+
+class Waits(MonitoredCase):
+    def restart_empty(self, *names):
+        self.kill(*names)
+        for name in names:
+            self.cluster.wipe_server(*map(int, name.split(".")))
+            self.start_server(name)
+
+    def test_each_wait_has_an_alert_that_ends_with_it(self):
+        self.write(1)
+        self.kill("1.0", "2.0")
+        self.start_server("1.0")
+        self.expect("SiteAwaited chennai", exactly=False)
+        self.cluster.run_as("operator", "gone", "--site", "chennai")
+        self.write(1)
+        self.start_server("2.0")
+        self.expect()
+
+        self.restart_empty("1.0")
+        self.expect("SiteLostState boston", exactly=False)
+        self.cluster.run_as("operator", "cluster readmit", "--site", "boston", timeout_s=PATIENCE_S)
+        self.expect()
+        self.restart_empty("1.0", "2.0")
+        self.expect("ClusterStopped x", exactly=False)
 
 
 class StewardProtocol(MonitoredCase):

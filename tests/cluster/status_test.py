@@ -1,17 +1,32 @@
 """What `steward status` says of clusters whose servers all run, and order nothing or not everything."""
 
-import socket
 import re
+import shutil
+import socket
 import subprocess
 import time
 import unittest
 
-from cluster_case import ClusterCase, ClusterError, wait_for
+from cluster_case import PATIENCE_S, ClusterCase, ClusterError, wait_for
 from demolib.cluster import die_with_parent, free_ports
 
 
 class StatusCase(ClusterCase):
     HEALTHY, UNHEALTHY = 0, 5
+
+    def problems(self) -> str:
+        return "\n".join(self.cluster.health()[1]["problems"])
+
+    def run_advice(self, verb: str) -> str:
+        """Runs the command that status prints, once it does."""
+        found = wait_for(f"status advises {verb}",
+                         lambda: re.search(f"`steward {verb} ([^`]*)`", self.problems()))
+        arguments = found[1].replace("DIR", str(self.directory / "rescued")).split()
+        return self.cluster.run_as("operator", verb, *arguments, timeout_s=PATIENCE_S)
+
+    def count(self, site: int = 0) -> int:
+        with self.redis(site) as redis:
+            return redis.command("INCR", "counter")
 
     def wait_status(self, code, *problems):
         """Until status ends with this code and has a line that begins with each of `problems`, or,
@@ -192,6 +207,64 @@ class Servers(StatusCase):
             twin.wait()
         self.wait_status(self.HEALTHY)
         self.wait_equal()
+
+
+class EmptyDisks(StatusCase):
+    local = "pbft"
+    sites = 1
+
+    def test_three_of_four_stop_the_cluster_until_the_disks_are_found(self):
+        self.assertEqual(self.count(), 1)
+        self.wait_equal()
+        lost = [(0, server) for server in range(3)]
+        self.cluster.kill_servers(lost)
+        for server in lost:
+            self.cluster.data(*server).rename(self.directory / f"disk-{server[1]}")
+            self.cluster.start_server(*server)
+        self.wait_status(self.UNHEALTHY, "the cluster has stopped")
+        self.assertIn(f"stop server {self.cluster.label(0, 3)}", self.problems())
+        self.assertNotRegex(self.problems(), "steward (cluster|gone)")
+        wait_for("the log has the remedy", lambda: "find the original disks" in self.cluster.log(0, 0))
+
+        self.cluster.kill_servers([*lost, (0, 3)])
+        self.assertIn(b"counter\r\n$1\r\n1\r\n", self.cluster.backup("--data", self.cluster.data(0, 3)))
+        for server in lost:
+            shutil.rmtree(self.cluster.data(*server))
+            (self.directory / f"disk-{server[1]}").rename(self.cluster.data(*server))
+        for server in range(4):
+            self.cluster.start_server(0, server)
+        self.wait_status(self.HEALTHY)
+        self.assertEqual(self.count(), 2)
+
+
+class PaxosSite(StatusCase):
+    """The tests build on each other, in the order of their names."""
+
+    local = "paxos"
+    sites = 1
+
+    def test_1_a_restart_beside_an_empty_disk_needs_the_printed_statement(self):
+        self.assertEqual(self.count(), 1)
+        self.cluster.kill_servers([(0, 1), (0, 2)])
+        self.cluster.wipe_server(0, 2)
+        self.cluster.start_server(0, 2)
+        self.wait_status(self.UNHEALTHY, f"site amsterdam: {self.cluster.label(0, 2)} cannot recover")
+        self.cluster.start_server(0, 1)
+        command = f"`steward gone --server {self.cluster.member(0, 2)['name']}`, by which you attest"
+        wait_for("the log has the command", lambda: command in self.cluster.log(0, 1))
+        self.assertIn("Do not erase its disks", self.run_advice("gone"))
+        self.wait_status(self.HEALTHY)
+        self.assertEqual(self.count(), 2)
+
+    def test_2_declared_copies_give_the_printed_snapshot(self):
+        servers = self.cluster.live_servers()
+        self.cluster.kill_servers(servers)
+        for server in servers:
+            self.cluster.start_server(*server, more=["--restored"])
+        wait_for("all copies run", self.connected)
+        self.wait_status(self.UNHEALTHY, "the cluster has stopped")
+        self.run_advice("backup")
+        self.cluster.run_as("operator", "backup", "--verify", str(self.directory / "rescued"))
 
 
 if __name__ == "__main__":
