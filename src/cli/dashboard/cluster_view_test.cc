@@ -52,20 +52,31 @@ TEST(ClusterView, AFullStoreIsAProblemIfACorrectServerSaysSo) {
   EXPECT_TRUE(view.problems[0].starts_with("maxmemory is full: writes that add more than 48 "));
 }
 
-TEST(ClusterView, HasTheWarningsOfStatusAboutTheConfigurationAndTheGraph) {
-  epochs::Epoch epoch = epoch_of(pbft_sites(1));
-  auto keys = std::make_shared<crypto::KeyDirectory>(*epoch.keys);
-  keys->rules = 0;
-  epoch.keys = keys;
-  epoch.config.epoch_recovery = true;
-  Statuses statuses = healthy_statuses(epoch.config);
-  for (auto& [id, status] : statuses) {
-    status.set_rules(kNewestRules);
-    status.mutable_graph()->set_clients_out_of_names(1);
-  }
-  const ClusterView view = view_cluster(epoch, statuses);
-  EXPECT_TRUE(view.problems.at(0).starts_with("epoch recovery has no effect"));
+TEST(ClusterView, HasTheWarningsOfStatusAboutTheGraph) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  for (auto& [id, status] : statuses) status.mutable_graph()->set_clients_out_of_names(1);
+  const ClusterView view = view_cluster(epoch_of(config), statuses);
   EXPECT_TRUE(view.notes.at(0).starts_with("names are used up for 1 of the clients"));
+}
+
+TEST(ClusterView, TellsANewClusterFromOneThatHasStopped) {
+  const ClusterConfig config = pbft_sites(1);
+  Statuses statuses = healthy_statuses(config);
+  for (const ServerIndex server : {0U, 1U}) {
+    statuses[{0, server}].set_silent("has forgotten what it promised, and learns");
+  }
+  const ClusterView stopped = view_cluster(epoch_of(config), statuses);
+  EXPECT_EQ(stopped.condition.text, "is unhealthy");
+  EXPECT_TRUE(stopped.problems.back().starts_with("the cluster has stopped"));
+
+  for (auto& [id, status] : statuses) {
+    status.set_silent("waits for the founding of its cluster");
+    status.mutable_quarantine()->set_awaits_founding(true);
+  }
+  const ClusterView unfounded = view_cluster(epoch_of(config), statuses);
+  EXPECT_EQ(unfounded.outlook, "It serves nothing until it is founded.");
+  EXPECT_TRUE(unfounded.problems.back().starts_with("the cluster waits for its founding"));
 }
 
 TEST(ClusterView, MarksServersThatRefuseClientsOrHaveLostFiles) {

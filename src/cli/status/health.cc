@@ -18,7 +18,7 @@
 #include "cli/status/server_lists.h"
 #include "cli/status/store_loss.h"
 #include "cli/status/stuck_status.h"
-#include "server/runtime/waits.h"
+#include "wire/founding_advice.h"
 #include "wire/offence.h"
 #include "wire/site_silence.h"
 #include "wire/status_counters.h"
@@ -447,7 +447,7 @@ Health judge_new_cluster(const epochs::Epoch& epoch, const Statuses& statuses, c
         find_twins(epoch, statuses), find_different(epoch, statuses)}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
-  health.problems.push_back(make_problem("awaits_founding", {}, runtime::advise_founding()));
+  health.problems.push_back(make_problem("awaits_founding", {}, wire::advise_founding()));
   health.can_lose = "It serves nothing until it is founded.";
   return health;
 }

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cstdint>
+#include <string>
 
 #include "cli/status/server_lists.h"
 #include "server/runtime/counters.h"
@@ -200,26 +200,6 @@ Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& statu
   }
   if (found.is_stopped) found.problems.push_back(describe_stop(epoch, statuses, lost));
   return found;
-}
-
-std::optional<std::string> why_quarantine_lasts(const epochs::Epoch& epoch, const Statuses& voters,
-                                                SiteId site) {
-  std::set<ServerId> held;
-  std::uint32_t others = 0;
-  for (const auto& [id, status] : voters) {
-    if (id.site != site) continue;
-    if (status.has_quarantine() && status.epoch() >= epoch.number) {
-      held.insert(id);
-    } else {
-      ++others;
-    }
-  }
-  if (held.empty() || others >= epoch.config.sites[site].quorums().quorum()) return std::nullopt;
-  return fmt::format(
-      "the quarantine of {} has not ended, because a change admits only the stores that answer "
-      "while it is made: keep all servers of the site running, and run `steward cluster readmit "
-      "--site {}`",
-      list_machines(epoch, held), epoch.config.sites[site].name);
 }
 
 }  // namespace steward::cli

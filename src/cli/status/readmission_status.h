@@ -3,9 +3,7 @@
 // believed, because it can withhold its vote anyway. No line advises erasing a disk.
 #pragma once
 
-#include <optional>
 #include <set>
-#include <string>
 
 #include "cli/client/witnesses.h"
 #include "cli/status/problem.h"
@@ -29,10 +27,5 @@ bool has_lost_state(const ClusterConfig& config, const Statuses& voters, SiteId 
 
 Readmissions find_readmissions(const epochs::Epoch& epoch, const Statuses& statuses,
                                const Reach& reach);
-
-// Returns the cause and the remedy if servers of the site have entered this epoch in quarantine,
-// and too few of their peers run for them to recover.
-std::optional<std::string> why_quarantine_lasts(const epochs::Epoch& epoch, const Statuses& voters,
-                                                SiteId site);
 
 }  // namespace steward::cli

@@ -151,28 +151,5 @@ TEST(ReadmissionStatus, RenewedSharesMayNeedADirectoryForNewKeys) {
   EXPECT_TRUE(cluster.says("readmit --site b` with --out DIRECTORY"));
 }
 
-TEST(ReadmissionStatus, AQuarantineOutlastsAChangeUnlessAQuorumOfPeersCanEndIt) {
-  ConnectedSites cluster;
-  const auto says = [&cluster](const char* part) {
-    epochs::Epoch epoch = epoch_of(cluster.config);
-    epoch.number = 1;
-    const auto why = why_quarantine_lasts(epoch, cluster.statuses, 1);
-    return why && why->find(named(part)) != std::string::npos;
-  };
-  put_in_quarantine(cluster.statuses[{1, 0}]);
-  put_in_quarantine(cluster.statuses[{1, 1}]);
-  EXPECT_FALSE(says("")) << "they have yet to enter the epoch";
-  cluster.statuses[{1, 0}].set_epoch(1);
-  EXPECT_FALSE(says("")) << "the other three may free it";
-  cluster.statuses[{1, 1}].set_epoch(1);
-  EXPECT_TRUE(says("the quarantine of <1.0> and <1.1> has not ended"));
-  EXPECT_TRUE(says(kReadmitB));
-
-  cluster.statuses.erase({1, 1});
-  EXPECT_TRUE(says("keep all servers of the site running"));
-  cluster.statuses.erase({1, 0});
-  EXPECT_FALSE(says("")) << "servers that have not started are waited for";
-}
-
 }  // namespace
 }  // namespace steward::cli

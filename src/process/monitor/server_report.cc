@@ -12,6 +12,7 @@
 #include "protocol/epochs/peer_labels.h"
 #include "server/runtime/waits.h"
 #include "wire/catch_up.h"
+#include "wire/founding_advice.h"
 #include "wire/link_load.h"
 #include "wire/site_silence.h"
 #include "wire/slow_holder.h"
@@ -251,7 +252,7 @@ void add_state(const StatusReply& status, Samples& samples) {
 std::string why_unable(const ClusterConfig& config, const StatusReply& status) {
   const SiteConfig& site = config.sites[status.site()];
   if (status.quarantine().awaits_founding()) {
-    return status.silent() + ": " + runtime::advise_founding();
+    return status.silent() + ": " + wire::advise_founding();
   }
   if (!status.silent().empty()) return status.silent();
   if (status.transfer().sequence() != 0) return "lags, and fetches the state of other servers";

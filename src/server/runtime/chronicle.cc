@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/runtime/waits.h"
+#include "wire/founding_advice.h"
 #include "wire/offence.h"
 #include "wire/record_health.h"
 #include "wire/server_label.h"
@@ -19,7 +20,7 @@ namespace {
 constexpr Duration kTimeForFirstAnswers = 3s;
 
 std::string advise_on_lost_site(const ClusterConfig& config, SiteId site) {
-  const std::string rescue =
+  std::string rescue =
       "erase nothing, and find the original disks, or rescue the data as `steward status` says";
   if (config.quorums().quorum() == config.sites.size()) return rescue;
   return fmt::format(
@@ -181,7 +182,8 @@ std::string Chronicle::quarantine(const wire::StatusReply& status, Duration not_
            advise_on_lost_site(config_, status.site());
   }
   if (not_voting < kTimeForFirstAnswers) return "this server is in quarantine, and asks its peers";
-  if (held.awaits_founding()) return "this server waits for the founding: " + advise_founding();
+  if (held.awaits_founding())
+    return "this server waits for the founding: " + wire::advise_founding();
   return "this server stays in quarantine until it can recover from " + awaited_quorum(status);
 }
 

@@ -12,7 +12,6 @@
 #include "common/time.h"
 #include "steward/cluster_config.h"
 #include "wire/client.pb.h"
-#include "wire/founding_advice.h"
 
 namespace steward::runtime {
 
@@ -58,10 +57,6 @@ inline std::string advise_gone(const std::string& option) {
   return "to go on without it, run `steward gone " + option +
          "`, by which you attest that no waiting server runs on an older copy of its disk; if one "
          "does, writes that only the silent peer holds are lost";
-}
-
-inline std::string advise_founding() {
-  return "run `steward cluster found` once all servers run; " + std::string(wire::kFoundingAdvice);
 }
 
 }  // namespace steward::runtime
