@@ -121,6 +121,12 @@ void Readmitter::readmit_if_advised(SiteId site, const Statuses& statuses) {
     if (status.site_silence() == wire::SITE_LEARNS) ++contradicted;
     is_beyond_peers =
         is_beyond_peers || replica::waits_for_readmission(status.quarantine().reason());
+    // The operator cannot attest that these servers run on no old copy, and so cannot say `gone`.
+    for (const ServerIndex peer : status.wait().servers()) {
+      if (disks.is_lost(site) && !can_confirm(world_, now.member({site, peer}))) {
+        is_beyond_peers = true;
+      }
+    }
   }
   const bool is_advised = is_beyond_peers || contradicted >= quorums.one_correct() ||
                           unadmitted + quorums.quorum() > quorums.peers;
