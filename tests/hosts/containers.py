@@ -161,6 +161,7 @@ def start(project: Project) -> None:
     project.wait_until_healthy(*SERVICES)
     users = {line.split()[0] for name in ("a1", "gateway-a") for line in project.processes(name)}
     expect(users == {"steward"}, f"processes run as {users}")
+    expect((project.cluster / "operator/cluster.founded").exists(), "the founding is not recorded")
 
 
 def operate(project: Project) -> None:
@@ -229,14 +230,14 @@ def unprivileged(project: Project) -> None:
 
 
 def upgrade(project: Project) -> None:
-    """Runs the archives and the Compose file of 0.3 with today's image, and then today's file."""
+    """Runs the archives and the Compose file of the last release with today's image, then today's file."""
     old = sandbox.work_directory() / "release"
     run("dpkg-deb", "--extract", debian.package_of_release(), old)
     project.use_compose_file(debian.file_of_release("packaging/container/compose.yaml"))
     recipe = manual.Section.of(old, "installing", "Run in containers").block("docker build")
-    # That recipe does not wait for the gateway.
-    *creating, writing = recipe.replace("steward init", f"{old}/usr/bin/steward init").splitlines()
-    project.create("\n".join([*creating, f"until {writing}; do sleep 1; done"]))
+    # These keys have never run, so today's image needs a founding, which that recipe lacks.
+    project.create(recipe.replace("steward init", f"{old}/usr/bin/steward init").replace(
+        "docker compose up -d", f"docker compose up -d\n{OPERATOR} steward cluster found"))
     project.counter.check()
     project.use_compose_file()
     project.follow("docker compose up -d")

@@ -31,6 +31,8 @@ def create_cluster(fleet: Fleet) -> None:
             machine.receive(archive)
             machine.follow(section.block("ARCHIVE").replace("ARCHIVE", archive.name))
             machine.run(f"rm {archive.name}")
+    if "steward cluster found" in section.text:  # Releases before 0.6 have no such step.
+        fleet.operator.follow(section.block("steward cluster found"))
     fleet.operator.run("rm -r cluster")
     fleet.wait_until_healthy()
     fleet.operator.follow(section.block("steward status"))
@@ -192,8 +194,10 @@ def lost_disks(fleet: Fleet) -> None:
             host.receive(chain)
             host.run("mv cluster.chain /etc/steward")
         host.follow(fleet.section("recovery", "A server has lost its disk").block("systemctl"))
-    fleet.operator.follow(
-        fleet.section("recovery", "A whole site has lost its disks").block("readmit"))
+    recipe = fleet.section("recovery", "A whole site has lost its disks").block("readmit")
+    wait_until("status prints the command",
+               lambda: recipe in fleet.operator.run("steward status || true"))
+    fleet.operator.follow(recipe)
 
 
 def lost_site(fleet: Fleet) -> None:

@@ -32,6 +32,8 @@ steward install cluster/*.tar
 [[ $(stat -c '%U %a' /etc/steward/client-operator) == 'root 700' ]]
 [[ -z $(systemd-analyze verify --man=no steward.target 2>&1) ]]
 start_units /usr/lib/systemd/system
+until [[ $(steward status || true) == *'steward cluster found'* ]]; do sleep 0.2; done
+steward cluster found
 [[ $(redis-cli incr starts) == 1 && $(redis-cli get starts) == 1 ]]
 until steward status; do sleep 0.2; done
 

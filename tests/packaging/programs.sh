@@ -4,8 +4,7 @@ set -euxo pipefail
 # shellcheck source=/dev/null
 source "$(dirname "$0")/units.sh"
 cd "$1"
-cluster=$2
-steward keygen --cluster "$cluster" --out keys
+cluster=cluster.toml
 
 # PROGRAM DATA: in place of those that run.
 serve() {
@@ -16,15 +15,24 @@ serve() {
   done
 }
 
-serve counter/counter sum
+# PROGRAM DATA: a cluster with new keys, because keys are founded only once.
+found() {
+  stop_units
+  rm -rf keys cluster.founded
+  steward keygen --cluster "$cluster" --out keys
+  serve "$@"
+  steward cluster found --cluster "$cluster" --keys keys
+}
+
+cp "$2" "$cluster"
+found counter/counter sum
 [[ $(counter/counter add "$cluster" keys 40) == 40 ]]
 serve counter/counter sum
 [[ $(counter/counter add "$cluster" keys 2) == 42 ]]
 until [[ $(counter/counter read "$cluster" keys) == 42 ]]; do sleep 0.1; done
-serve steward plain
+found steward plain
 ./user "$cluster" keys
-{ echo 'accountability = true' && cat "$2"; } > accounted.toml
-cluster=accounted.toml
-serve steward accounted
+{ echo 'accountability = true' && cat "$2"; } > "$cluster"
+found steward accounted
 ./user "$cluster" keys
 stop_units

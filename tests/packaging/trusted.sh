@@ -17,6 +17,7 @@ for archive in trusted/*.tar; do tar -C / --skip-old-files -xf "$archive"; done
 [[ $(stat -c '%U %a' /var/lib/steward/trusted-0-2) == 'steward 700' ]]
 [[ -z $(systemd-analyze verify --man=no steward.target 2>&1) ]]
 start_units /usr/lib/systemd/system
+steward cluster found
 [[ $(redis-cli incr starts) == 1 && $(redis-cli get starts) == 1 ]]
 stop_units
 

@@ -20,7 +20,7 @@ start_unit() {
     env "${variables[@]}" sh -c ". $(setting EnvironmentFile) && exec $(setting ExecStart)" &
 }
 
-# FOLDER: of the units.
+# FOLDER: of the units. It returns when the gateway listens.
 start_units() {
   local wanted
   for wanted in /etc/systemd/system/steward.target.wants/*; do

@@ -123,7 +123,8 @@ def run_units(tree: Path, machine: machines.Machine) -> None:
     hosts = ",".join([machine.address] * 3)
     machine.run(f"steward init --site home={hosts}/{hosts}\n"
                 "mkdir host; tar -C host -xf cluster/host-*.tar; tar -C host -czf host.tgz .\n"
-                "steward install host.tgz cluster/gateway-home.tar cluster/operator.tar")
+                "steward install host.tgz cluster/gateway-home.tar cluster/operator.tar\n"
+                "steward cluster found")
     expect_count(machine, 1)
 
     before = processes(machine)
