@@ -96,6 +96,10 @@ class Installed(unittest.TestCase):
         self.assertIsNone(process.poll(), log.read_text())
         return log
 
+    def found(self):
+        self.expect(run(STEWARD, "cluster", "found"), OK)
+        wait_for("the cluster works", lambda: run(STEWARD, "status").returncode == OK)
+
     def wait_for_logs(self, logs, text):
         wait_for(f"the logs say '{text}'", lambda: all(text in log.read_text() for log in logs))
 
@@ -104,7 +108,8 @@ class Installed(unittest.TestCase):
         self.assertRegex(logs[4].read_text(), r" I server home-\w{8}: ")
         self.assertIn(f"listening on 10.9.0.5:{self.port} (n4)", logs[4].read_text())
         self.assertFalse([log for log in logs if "loopback" in log.read_text()])
-        wait_for("the cluster works", lambda: run(STEWARD, "status").returncode == OK)
+        self.found()
+        self.assertTrue(Path("/etc/steward/cluster.founded").exists())
         self.expect(run(STEWARD, "maxmemory", "--site", "home", "1MiB"), OK)
         self.expect(run(STEWARD, "maxmemory", "--client", "gateway-home"), OK, "1048576")
         self.expect(run(STEWARD, "rules", "--site", "home"), OK)
@@ -130,7 +135,7 @@ class Installed(unittest.TestCase):
         self.name_hosts(**{name: ADDRESSES["n4"]})
         logs = [self.start(*self.member(one)) for one in ADDRESSES]
         gateway = self.start(*GATEWAY, "--http", f"{name}:{self.other_port}")
-        wait_for("the cluster works", lambda: run(STEWARD, "status").returncode == OK)
+        self.found()
         self.expect(run(STEWARD, "cluster", "move-server", "--site=home", "--server=4", "--address",
                         f"{name}:{self.port}", "--allow-long-hosts"), OK)
         self.wait_for_logs(logs[4:5], f"({name})")

@@ -39,7 +39,8 @@ class Init(unittest.TestCase):
         self.init(*(f"--site={site}={site}1,{site}2,{site}3,{site}4" for site in "abc"), "--client=shop")
         self.assertEqual(len(list(self.out.iterdir())), 12 + 3 + 3 + 1)
         self.assertEqual(self.cluster()["site_faults"], 1)
-        self.assertEqual(self.cluster()["recovery"], "epoch")
+        self.assertNotIn("recovery", self.cluster())
+        self.assertRegex(self.printed, "(?s)steward cluster found.*has ever run, find its disks instead")
         self.assertEqual(self.secrets("host-b3.tar"), ["var/lib/steward/server-1-2/keys/server.key",
                                                        "var/lib/steward/server-1-2/keys/site.share"])
         self.assertEqual(self.secrets("gateway-c.tar"), ["var/lib/steward/gateway-c/keys/client.key"])
@@ -82,7 +83,6 @@ class Init(unittest.TestCase):
         self.assertEqual(site["servers"][:5],
                          ["one:7000", "one:7001", "two:9000", "[::1]:7000", "[::1]:7001"])
         self.assertEqual(site["faults"], 2)
-        self.assertNotIn("recovery", self.cluster())
         self.assertEqual(len(self.secrets("host-__1.tar")), 4)
 
     def test_it_states_the_links_without_emulating_them(self):
@@ -159,7 +159,6 @@ class Init(unittest.TestCase):
         self.assertEqual(self.cluster()["wide"], "steward")
         self.assertNotIn("open_gateways", self.cluster())
         self.assertNotIn("gateway_host", self.cluster()["site"][0])
-        self.assertEqual(self.cluster()["recovery"], "epoch")
 
     def test_it_leaves_compression_off(self):
         self.init("--site=a=b,c,d,e", "--site=f=g,h,i,j")

@@ -312,6 +312,7 @@ class RunningCase(MachinesCase):
         self.install(self.directory / "operator", "cluster/spare-operator.tar")
         self.operator = ["--cluster", self.settings / "cluster.toml", "--client=spare",
                          "--keys", self.settings / "client-spare"]
+        self.steward("cluster", "found", *self.operator)
         self.wait_until_ready()
 
     def start_units(self, root: Path) -> None:

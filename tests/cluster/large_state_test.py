@@ -31,7 +31,6 @@ def peak_mib(pid):
 
 class LargeState(SiteLossCase):
     local = "single+single+pbft"
-    top = ('recovery = "epoch"',)
     topology = ("shape = true", 'wide_latency = "10ms"', f'wide_rate = "{LINK_MBIT}Mbit/s"')
     # In a trial too, the other sites must have discarded the batches that the site has missed.
     ordering = () if STATE_MIB >= 256 else (

@@ -3,14 +3,30 @@
 import re
 import shutil
 import subprocess
+import tempfile
 from pathlib import Path
 from typing import Any
 
 from changing_cluster import ChangingCluster
-from cluster_case import PATIENCE_S, ClusterCase, wait_for
+from cluster_case import PATIENCE_S, ClusterCase, Redis, ReplyError, wait_for
 from demolib.cluster import free_ports
 
 AMSTERDAM, BOSTON, CHENNAI = range(3)
+GONE_BOSTON = "gone --site boston"
+READMIT_BOSTON = "cluster readmit --site boston"
+SHORT_TIMEOUTS = ('view_change = "1s"', 'client_retry = "500ms"', 'link = "500ms"')
+
+
+def is_served(port: int, *command: str) -> bool:
+    """A gateway that serves nothing stays silent, or says that the cluster is down."""
+    with Redis("127.0.0.1", port, timeout_s=3) as redis:
+        try:
+            redis.command(*command)
+        except TimeoutError:
+            return False
+        except ReplyError as error:
+            return not str(error).startswith("CLUSTERDOWN")
+    return True
 
 
 class InitCluster(ChangingCluster):
@@ -66,6 +82,64 @@ class SiteLossCase(ClusterCase):
         line: str = wait_for(f"status says '{words}'", find)
         return line
 
+    def problem_codes(self) -> set[str]:
+        self.cluster.check_alive()
+        return {one["code"] for one in self.cluster.health()[1]["problem_codes"]}
+
+    def printed_commands(self) -> set[str]:
+        self.cluster.check_alive()
+        return set(re.findall("`steward (.*?)`", " ".join(self.cluster.health()[1]["problems"])))
+
+    def wait_for_advice(self, *commands: str) -> str:
+        """Waits until `status` prints one of these commands and no other, and returns it."""
+        def advice() -> str:
+            printed = self.printed_commands()
+            return printed.pop() if len(printed) == 1 and printed <= set(commands) else ""
+
+        command: str = wait_for(f"status prints only one of {commands}", advice)
+        return command
+
+    def follow_status(self, *commands: str) -> str:
+        return self.cluster.follow(self.cluster.command(self.wait_for_advice(*commands)))
+
+    def wait_healthy(self) -> None:
+        wait_for("status reports no problem", lambda: not self.problem_codes())
+
+    def expect_no_write(self, site: int) -> None:
+        """The write may take effect later, so it has a key of its own."""
+        self.assertFalse(is_served(self.cluster.gateway_ports[site], "SET", "probe", "written"))
+        self.assertEqual(self.cluster.health()[0], 5)
+
+    def copy_disks(self, site: int) -> None:
+        """Copies the disks of running servers at one moment, as a snapshot of their volumes does."""
+        for server in self.servers(site):
+            self.cluster.pause_server(*server)
+        for server in self.servers(site):
+            shutil.copytree(self.cluster.data(*server), self.copy_of(*server))
+        for server in self.servers(site):
+            self.cluster.resume_server(*server)
+
+    def copy_of(self, site: int, server: int) -> Path:
+        return Path(self.directory / f"copy-{site}-{server}")
+
+    def put_copies_back(self, site: int) -> None:
+        self.lose_disks(site, self.cluster.servers_at(site))
+        for server in self.servers(site):
+            self.copy_of(*server).rename(self.cluster.data(*server))
+
+    def count_in_new_cluster(self, verb: str, backup: Path) -> Any:
+        """Loads the backup into a cluster with new keys, and increments the counter there."""
+        new = ChangingCluster(self.cluster.steward, tempfile.mkdtemp(dir=self.directory), "paxos",
+                              "single", 1, shaped=False)
+        self.addCleanup(new.stop)
+        new.write_file()
+        new.make_keys()
+        new.start()
+        new.follow(new.command(verb, str(backup)))
+        wait_for("its gateway listens", lambda: self.listens(new.gateway_ports[0]))
+        with Redis("127.0.0.1", new.gateway_ports[0], timeout_s=PATIENCE_S) as redis:
+            return redis.command("INCR", "counter")
+
     def lose_disks(self, site: int, disks: int) -> None:
         self.cluster.kill_servers(self.servers(site))
         for server in self.servers(site)[:disks]:
@@ -81,18 +155,22 @@ class SiteLossCase(ClusterCase):
             shutil.rmtree(self.cluster.folder(f"server-{site}-{server}"))
 
     def run_printed_command(self) -> None:
-        line = self.problem_with("cannot regain its vote by itself")
-        group, verb, *arguments = re.findall("`steward (.*)`", line)[0].split()
+        self.wait_for_advice(READMIT_BOSTON)
         self.assertEqual(self.cluster.health()[1]["sites_to_readmit"], [BOSTON])
-        said = self.cluster.follow(self.cluster.command(f"{group} {verb}", *arguments))
-        self.assertIn("Site boston has caught up, and votes.", said)
+        self.assertIn("Site boston has caught up, and votes.", self.follow_status(READMIT_BOSTON))
+
+    def bring_boston_back(self) -> None:
+        """Restarted sites first need a statement, unless Boston has confirmed them in time."""
+        while self.wait_for_advice(GONE_BOSTON, READMIT_BOSTON) == GONE_BOSTON:
+            self.cluster.follow(self.cluster.command(GONE_BOSTON))
+        self.run_printed_command()
 
     def refusal(self, *arguments: str, code: int = 3) -> Any:
         return self.cluster.ask("cluster readmit", "--site", "boston", *arguments, code=code)["error"]
 
     def check_that_it_counts(self, site: int, lost_next: int, count: int) -> None:
         """The site has every write, and is part of the only quorum that remains."""
-        wait_for("status reports no problem", lambda: not self.cluster.health()[1]["problems"])
+        self.wait_healthy()
         self.cluster.kill_servers(self.servers(lost_next))
         self.assertEqual(self.count(site), count + 1)
 

@@ -1,71 +1,48 @@
 """Readmission and replacement of a site in other compositions."""
 
-import shutil
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from changing_cluster import new_address
 from cluster_case import wait_for
-from site_loss_case import AMSTERDAM, BOSTON, CHENNAI, SiteLossCase
+from site_loss_case import AMSTERDAM, BOSTON, CHENNAI, GONE_BOSTON, SiteLossCase
 
 
-class AutomaticRecovery(SiteLossCase):
+class FileThatNamesAMode(SiteLossCase):
     local = "single+pbft+single"
     top = ('recovery = "automatic"',)
 
-    def test_a_site_loses_two_of_four_disks_and_the_cluster_then_chooses_the_mode(self):
-        cluster = self.cluster
+    def test_a_site_loses_two_of_four_disks(self):
         self.assertEqual(self.count(BOSTON, 5), 5)
         self.lose_disks(BOSTON, 2)
         self.start_site(BOSTON)
         self.run_printed_command()
 
-        for old, new in ("automatic", "epoch"), ("epoch", "automatic"):
-            self.assertEqual(cluster.ask("cluster set", f"recovery={new}")["difference"],
-                             [f"~ recovery: {old} -> {new}"])
+        self.assertIn("that setting is gone",
+                      self.cluster.ask("cluster set", "recovery=epoch", code=3)["error"])
         self.check_that_it_counts(BOSTON, CHENNAI, 5)
 
 
 class Restored(SiteLossCase):
-    top = ('recovery = "epoch"',)
-
-    @classmethod
-    def start(cls):
-        """The first two sites begin without the third."""
-        for site in AMSTERDAM, BOSTON:
-            cls.cluster.start_server(site, 0)
-            cls.cluster.gateway_ports[site] = cls.cluster.start_gateway(
-                site, f"gateway-{cls.cluster.sites[site]}")
-        wait_for("they wait in quarantine", lambda: [
-            one["waits_for"]["sites"] for one in cls.cluster.health()[1]["servers"]
-            if one.get("quarantine")] == [[CHENNAI]] * 2)
-        cls.cluster.run_as("operator", "gone", "--site", "chennai")
-        wait_for("they vote", lambda: cls.cluster.health()[0] == 0)
-        cls.cluster.start_server(CHENNAI, 0)
-
     def test_a_copy_is_readmitted_only_by_a_quorum_of_other_sites(self):
-        cluster, copy = self.cluster, self.directory / "copy"
         self.count(BOSTON)
-        cluster.kill_server(BOSTON, 0)
-        shutil.copytree(cluster.data(BOSTON, 0), copy)
-        self.start_site(BOSTON)
+        self.copy_disks(BOSTON)
         self.assertEqual(self.count(BOSTON, 5), 6)
-        self.lose_disks(BOSTON, 1)
-        shutil.move(copy, cluster.data(BOSTON, 0))
-        cluster.kill_server(CHENNAI, 0)
+        self.wait_equal()
+        self.put_copies_back(BOSTON)
+        self.cluster.kill_server(CHENNAI, 0)
         self.start_site(BOSTON, "--restored")
-        self.problem_with("site boston waits for site chennai")
+        self.problem_with("bring the others back first")
         self.assertIn("no working quorum", self.refusal(code=2))
 
         self.start_site(CHENNAI)
-        wait_for("the other sites work", lambda: cluster.health()[0] == 0)
+        self.follow_status(GONE_BOSTON)
         self.run_printed_command()
         self.check_that_it_counts(BOSTON, CHENNAI, 6)
 
 
 class FirstSiteWithTrustedNodes(SiteLossCase):
     local = "trusted+single+single"
-    top = ('recovery = "epoch"',)
 
     def test_it_is_replaced_through_another_site(self):
         self.assertEqual(self.count(AMSTERDAM, 5), 5)
@@ -78,7 +55,6 @@ class FirstSiteWithTrustedNodes(SiteLossCase):
 
 class TrustedNodes(SiteLossCase):
     local = "single+trusted+single"
-    top = ('recovery = "epoch"',)
 
     def test_a_site_loses_all_its_disks(self):
         self.assertEqual(self.count(BOSTON, 5), 5)
@@ -93,24 +69,38 @@ class StewardProtocol(TrustedNodes):
     local = "pbft"
 
 
+class StewardSiteWithOneDisk(SiteLossCase):
+    wide = "steward"
+    local = "pbft"
+
+    def test_a_site_loses_three_of_four_disks(self):
+        self.assertEqual(self.count(BOSTON, 5), 5)
+        self.lose_disks(BOSTON, 3)
+        self.start_site(BOSTON)
+        self.assertEqual(self.count(AMSTERDAM, 5), 10)
+        self.run_printed_command()
+        self.check_that_it_counts(BOSTON, CHENNAI, 10)
+
+
 class StewardSiteThatStartsAfterTheChange(SiteLossCase):
     wide = "steward"
     local = "pbft"
-    top = ('recovery = "epoch"',)
 
     def test_the_command_ends_and_asks_for_a_second_change(self):
         self.assertEqual(self.count(BOSTON, 5), 5)
         self.lose_disks(BOSTON, 4)
+        self.assertIn("start them first", self.refusal(code=2))
         with ThreadPoolExecutor() as pool:
-            answer = pool.submit(self.cluster.ask, "cluster readmit", "--site", "boston", code=5)
+            answer = pool.submit(self.cluster.ask, "cluster readmit", "--site", "boston", "--absent",
+                                 *(f"{BOSTON}.{server}" for server in range(4)), code=5)
             wait_for("the other sites are in epoch 1", lambda: [
                 one.get("epoch") for one in self.cluster.health()[1]["servers"]].count(1) == 8)
             self.assertEqual(self.count(AMSTERDAM), 6)
             self.start_site(BOSTON)
         self.assertEqual(answer.result()["state"], "in force")
         self.assertRegex(answer.result()["error"],
-                         r"quarantine of (the \d servers of site boston|boston-\w+ \(1\.0 at .*) has "
-                         "not ended.*`steward cluster readmit --site boston`")
+                         r"lacks the present tickets of .*boston-\w+ \(1\.\d at .* has not ended"
+                         ".*`steward cluster readmit --site boston`")
         self.run_printed_command()
         self.check_that_it_counts(BOSTON, CHENNAI, 6)
 

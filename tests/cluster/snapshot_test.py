@@ -263,6 +263,10 @@ class EmptyStore(SnapshotCase):
         cluster.kill_server(0, 0)
         cluster.wipe_server(0, 0)
         cluster.start_server(0, 0)
+        # Only an operator without the record of the founding can make this mistake.
+        for record in cluster.founding_records():
+            record.unlink()
+        cluster.found()
         self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
         self.steward(cluster, "backup", "--snapshot", self.directory / "later")
         self.copy_history(self.directory / "later")

@@ -40,7 +40,8 @@ class OneServer(UnitCase):
 
     @classmethod
     def start(cls):
-        pass
+        cls.cluster.start_server(0, 0)  # This founds the cluster.
+        cls.cluster.stop_server(0, 0)
 
     @classmethod
     def connected(cls):

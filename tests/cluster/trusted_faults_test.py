@@ -107,10 +107,20 @@ class LostLog(TrustedCase):
         with self.redis() as writer:
             writer.send([("SET", "saved", "after")])
             self.assertIn(b"$5\r\nsaved\r\n$6\r\nbefore\r\n", self.cluster.backup("--allow-stale"))
-        line = 'see "The trusted nodes have lost their log" in docs/recovery.md'
-        wait_for("all trusted nodes say so", lambda: self.problems().count(line) == len(NODES))
+        wait_for("status says so", lambda: "the cluster has stopped" in self.problems())
+        self.assertIn("`steward backup --snapshot DIR --allow-stale`", self.problems())
+        self.assertNotIn("cluster found", self.problems())
         self.assertEqual(self.cluster.health()[0], 5)
-        self.assertIn(line, self.cluster.log(*NODES[0]))
+        self.assertIn("has been founded already", self.steward("cluster", "found", code=3))
+
+        # The executors keep their state even if an operator without the record founds again.
+        for record in self.cluster.founding_records():
+            record.unlink()
+        self.cluster.found()
+        wait_for("all trusted nodes say so",
+                 lambda: self.problems().count("it takes no updates") == len(NODES))
+        self.assertEqual(self.cluster.health()[0], 5)
+        self.assertIn("it takes no updates", self.cluster.log(*NODES[0]))
         servers = self.cluster.status()
         self.assertEqual({servers[one].digest for one in EXECUTORS}, {before})
 
@@ -183,6 +193,9 @@ class ThreeSites(TrustedCase):
         for server in self.LAST:
             self.cluster.wipe_server(*server)
         self.start_again(self.LAST)
+        wait_for("status prints the command",
+                 lambda: "`steward cluster readmit --site chennai`" in self.problems())
+        self.steward("cluster", "readmit", "--site", "chennai")
         with self.redis(2) as redis:
             self.assertEqual(redis.command("GET", "lost"), b"found")
             self.assertEqual(redis.command("APPEND", "lost", "!"), 6)
