@@ -13,7 +13,7 @@ class WronglyDeclaredGone(OldCopyCase):
     def gone(self, *arguments, client="operator"):
         return self.cluster.run_as(client, "gone", *arguments)
 
-    def test_the_site_that_returns_stops_and_keeps_its_data(self):
+    def test_the_fork_is_reported_and_the_site_that_returns_keeps_its_data(self):
         self.restore_boston_while_amsterdam_is_down()
         self.wait_for_advice(GONE_AMSTERDAM)
         with self.assertRaisesRegex(ClusterError, "not an operator|no operator"):
@@ -27,9 +27,10 @@ class WronglyDeclaredGone(OldCopyCase):
                 redis.command("SET", "other", str(number))
 
         self.cluster.start_server(AMSTERDAM, 0)
-        self.problem_with("site amsterdam has stopped answering")
-        self.problem_with("sites amsterdam and boston hold different states")
-        self.assertEqual(self.cluster.health()[0], 5)
+        self.problem_with("sites amsterdam and chennai hold different states")
+        code, report = self.cluster.health()
+        self.assertEqual(code, 5)
+        self.assertNotRegex(" ".join(report["problems"]), "replace-server|cluster readmit")
 
         self.cluster.kill_servers([(AMSTERDAM, 0)])
         saved = subprocess.run(
