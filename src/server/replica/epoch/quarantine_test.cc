@@ -272,15 +272,13 @@ TEST_F(QuarantineTest, OnlyAnEmptyStoreWithoutBatchesAndLinksIsUnused) {
   leave_life(life);
   start();
   EXPECT_TRUE(own_answer().is_unused());
-  const auto unused = store_.pairs;
   leave_record(/*sequence=*/1);
   start();
   EXPECT_FALSE(own_answer().is_unused());
-  store_.pairs = unused;
-  start(/*is_restored=*/true);
-  EXPECT_FALSE(own_answer().is_unused());
   store_.pairs.clear();
   start_as_founded();
+  EXPECT_FALSE(own_answer().is_unused());
+  start(/*is_restored=*/true);
   EXPECT_FALSE(own_answer().is_unused());
   store_.pairs.clear();
   begin_next_epoch();

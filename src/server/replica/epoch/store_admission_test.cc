@@ -70,6 +70,11 @@ TEST_F(StoreAdmission, ACopyIsDeclaredOnceInEachProcessAndLosesItsTicket) {
   EXPECT_EQ(reason_at_start(), wire::QUARANTINE_UNLISTED);
 }
 
+TEST_F(StoreAdmission, AnEmptyStoreThatIsDeclaredACopyIsStillEmpty) {
+  EXPECT_EQ(reason_at_start(/*is_restored=*/true), wire::QUARANTINE_EMPTY);
+  EXPECT_EQ(reason_at_start(/*is_restored=*/true), wire::QUARANTINE_EMPTY);
+}
+
 TEST_F(StoreAdmission, ADeclarationDoesNotLetPeersEndTheQuarantine) {
   for (const auto reason : {wire::QUARANTINE_CONTRADICTED, wire::QUARANTINE_OUTVOTED}) {
     note(reason);
@@ -231,6 +236,18 @@ TEST_F(StoreOfVersion9, CrossesALinkWithoutTicketsOnlyWithTheNoteOfALink) {
   EXPECT_EQ(reason_at_start(), wire::QUARANTINE_NONE);
   begin_old_epoch();  // The server misses this change.
   EXPECT_EQ(reason_at_start(), wire::QUARANTINE_NONE);
+}
+
+// Release 0.3 wrote no notes.
+TEST_F(StoreOfVersion9, AlsoCrossesItWithTheFinalStateOfItsEpoch) {
+  begin_old_epoch();
+  const Sequence end = cluster_.now().initial_state().position();
+  for (const Sequence position : {end - 1, end}) {
+    store_.pairs.clear();
+    leave_life();
+    store_.pairs[step::layout::passed_key(position, 1)] = "page";
+    EXPECT_EQ(reason_at_start() == wire::QUARANTINE_NONE, position == end);
+  }
 }
 
 TEST_F(StoreOfVersion9, IsNotAdmittedByALaterLinkThatLacksItsTicket) {
