@@ -31,7 +31,8 @@ class Amnesia : public testing::Test {
 
   std::uint64_t updates() const { return world_->checker().updates_executed(); }
   replica::Server& server(ServerId id) { return world_->machine(id).server(); }
-  bool voting(ServerId id) { return server(id).voting(); }
+  // A server is down for a moment when it leaves its quarantine.
+  bool voting(ServerId id) { return world_->machine(id).running() && server(id).voting(); }
 
   // Whether it votes within so long, and how long that took.
   bool votes_within(ServerId id, Duration limit) {
@@ -41,6 +42,7 @@ class Amnesia : public testing::Test {
   }
 
   std::uint64_t counter(ServerId id, const std::string& name) {
+    if (!world_->machine(id).running()) return 0;
     const wire::StatusReply status = server(id).status();
     for (const wire::Counter& one : status.counters()) {
       if (one.name() == name) return one.value();
@@ -146,6 +148,7 @@ TEST_F(Amnesia, CrashesWhileItLearnsDoNotMakeItForgetThatItForgot) {
   const Sequence bound = stable() + ordering::Readmission::kIntervals * 16;
   world_->inject(Wipe{{0, 3}});
   world_->inject(Restart{{0, 3}});
+  while (!forgot({0, 3}) && world_->now() < 4s) world_->run_for(1ms);
   for (int crashes = 0; crashes < 16; ++crashes) {
     world_->run_for(50ms);
     // Under this load, the site passes all that the server can have voted for within a second.
@@ -208,32 +211,10 @@ TEST_F(Amnesia, ANewSiteComesUpThoughADiskIsLostAtOnce) {
   }
 }
 
-// Only server 0 has heard the last votes of server 2, which then holds an older copy of its disk.
-// If that one went by the word of server 1, they would order something else.
-TEST_F(Amnesia, ACopyIsNoMajorityWithOneThatWasAway) {
-  make(test_cluster(1, 3, LocalProtocol::kPaxos), 2);
-  world_->run_for(1s);
-  world_->inject(Backup{{0, 2}});
-  world_->inject(Crash{{0, 1}});
-  world_->run_for(2s);
-  world_->inject(Rollback{{0, 2}});
-  world_->inject(Crash{{0, 0}});
-  world_->inject(Restart{{0, 1}});
-  world_->inject(Restart{{0, 2}});
-  const std::uint64_t before = updates();
-  world_->run_for(world_->config().timeouts.view_change / 2);
-  EXPECT_EQ(updates(), before);
-  EXPECT_FALSE(voting({0, 2}));
-  world_->inject(Restart{{0, 0}});
-  for (int i = 0; i < 1000 && !forgot({0, 2}); ++i) world_->run_for(1ms);
-  EXPECT_TRUE(forgot({0, 2}));
-  ASSERT_TRUE(votes_within({0, 2}, 120s));
-  finish();
-}
-
-// What the first version of the program stored of lives.
+// What the first version of the program stored of incarnations. Its stores had no token.
 void age(Machine& machine) {
   Disk::Image image = machine.disk().image();
+  image.erase("Q");
   for (auto& [key, value] : image) {
     wire::OwnLife own;
     wire::Life life;
@@ -288,6 +269,8 @@ TEST_F(Amnesia, AWipedAcceptorAndOneThatWasAwayOrderNothing) {
   EXPECT_EQ(updates(), before);
   EXPECT_FALSE(voting({0, 2}));
   world_->inject(Restart{{0, 0}});
+  world_->run_for(1s);
+  world_->inject(DeclareGone{0, 2});  // The other two have restarted, and wait for it.
   ASSERT_TRUE(votes_within({0, 2}, 120s));
   EXPECT_GT(updates(), before + 10);
   finish();

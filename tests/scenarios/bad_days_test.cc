@@ -20,7 +20,6 @@ class BadDay : public WorldCase, public testing::WithParamInterface<WideProtocol
 
   void SetUp() override {
     config_ = test_cluster(3, 4, LocalProtocol::kPbft, GetParam());
-    config_.epoch_recovery = true;
     config_.topology.wide = {};
     WorldOptions options;
     options.rules = first_version().number();

@@ -18,8 +18,7 @@ class InterruptedRecovery : public ReturningSiteCase,
  protected:
   static constexpr SiteId kSite = 2;
 
-  // Versions without the site restart handshake cannot recover a whole site. There, the site is
-  // away for long, and only one of its servers loses its disk.
+  // The site is away for long, and one of its servers loses its disk.
   void begin_recovery() {
     ClusterConfig config = cluster_around(kSite);
     config.ordering.checkpoint_interval = 16;
@@ -34,7 +33,6 @@ class InterruptedRecovery : public ReturningSiteCase,
     ASSERT_TRUE(acknowledges(kSite));
     world_->clients(0).submit(request_of({"SET", "large", Bytes(200'000, 'x')}),
                               [](const auto& /*result*/) {});
-    if (Rules(GetParam()).has(Feature::kRestartHandshake)) return lose_site();
     strike<Crash>(members_of(kSite));
     ASSERT_TRUE(within(60s, [this] { return counted({0, 0}, "machine.link: pruned") > 0; }));
     strike<Restart>(members_of(kSite));
@@ -49,13 +47,6 @@ class InterruptedRecovery : public ReturningSiteCase,
         },
         5ms));
     cut_power({{kSite, 3}});
-  }
-  void lose_site() {
-    ASSERT_TRUE(within(60s, [this] { return world_->checker().agreed() > 32; }));
-    world_->disk_faults().lose_site(kSite, DiskFaults::Disks::kEmpty);
-    const auto recovers = [this] { return status({kSite, 0}).site_silence() == wire::SITE_LEARNS; };
-    ASSERT_TRUE(within(30s, recovers, 5ms));
-    cut_power(members_of(kSite));
   }
   testing::AssertionResult fetches() {
     const auto is_under_way = [this] {
@@ -98,7 +89,10 @@ TEST_P(RaiseDuringRecovery, DoesNotKeepItFromFinishing) {
   ASSERT_TRUE(fetches());
   strike<Crash>(members_of(kSite));
   world_->inject(Upgrade{});
-  ASSERT_TRUE(within(30s, [this] { return world_->checker().rules().is(Rules::newest()); }));
+  ASSERT_TRUE(within(30s, [this] {
+    world_->inject(DeclareGone{kSite});
+    return world_->checker().rules().is(Rules::newest());
+  }));
   strike<Restart>(members_of(kSite));
   expect_to_finish();
 }

@@ -13,7 +13,6 @@ class LateReturn : public Reconfiguration, public testing::WithParamInterface<Wi
   // Each phase of a renewal in site 1 lasts until its timeout, because a server there is dead.
   void start_with(Duration refresh_interval, Duration think) {
     ClusterConfig config = test_cluster(3, 4, LocalProtocol::kPbft, GetParam());
-    config.epoch_recovery = true;
     if (refresh_interval > 0s) config.crypto.scheme = "bls12-381";
     config.crypto.refresh_interval = refresh_interval;
     WorldOptions options;

@@ -1,8 +1,6 @@
-// Servers that have lost their chain, servers that must not get it, and what a switch of epochs
-// means for the wait after a start.
+// Servers that have lost their chain, and servers that must not get it.
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -15,83 +13,60 @@ namespace {
 
 class LostChain : public Reconfiguration {
  protected:
-  void grow(ClusterConfig config) {
+  wire::StatusReply status(ServerId server) {
+    Machine& host = world_->machine(server);
+    return host.running() ? host.server().status() : wire::StatusReply();
+  }
+  std::size_t answers() { return world_->clients(0).update_latencies().size(); }
+
+  void rebuild_after_growth(ClusterConfig config, bool key_folders_have_chain) {
     make(std::move(config));
     start();
     ASSERT_TRUE(changes(grow_to_three_sites));
     ASSERT_TRUE(serves(0) && serves(0));
+    world_->inject(CutSite{0, true});
+    rebuild_first_site(*world_, key_folders_have_chain);
+    const std::size_t before = answers();
+    world_->run_for(10s);
+    EXPECT_EQ(answers(), before);
+    for (const ServerId id : world_->cluster().servers_of(0)) {
+      EXPECT_EQ(status(id).epoch(), key_folders_have_chain ? 1U : 0U);
+      EXPECT_EQ(status(id).sequence(), 0U);
+    }
+    EXPECT_EQ(status({0, 0}).quarantine().reason(), wire::QUARANTINE_EMPTY);
   }
-  wire::StatusReply status(ServerId server) { return world_->machine(server).server().status(); }
-  bool first_site_enters(std::uint32_t number) {
-    return within(30s, [&] {
-      return std::ranges::all_of(world_->cluster().servers_of(0), [&](ServerId id) {
-        return world_->machine(id).running() && world_->machine(id).epoch() == number;
+  void expect_one_readmission() {
+    world_->heal();
+    ASSERT_TRUE(within(30s, [this] {
+      return std::ranges::all_of(world_->cluster().servers_of(0), [this](ServerId id) {
+        const wire::StatusReply now = status(id);
+        return now.epoch() == 1 &&
+               (world_->machine(id).is_executor() || now.quarantine().needs_readmission());
       });
-    });
-  }
-  bool first_site_votes() {
-    return within(120s, [this] { return status({0, 0}).site_silence() == wire::SITE_VOTES; });
-  }
-  std::size_t answers() { return world_->clients(0).update_latencies().size(); }
-
-  // Three sites of one server, of which the last is down during a change.
-  void expect_service_after_a_change_without_a_site() {
-    world_->inject(Crash{{2, 0}});
-    ASSERT_TRUE(serves(1));
-    ASSERT_TRUE(changes(adding_client("later")));
-    EXPECT_TRUE(serves(1));
+    }));
+    world_->reconfigurer().readmit(0);
+    EXPECT_TRUE(serves(0));
+    EXPECT_EQ(epoch(), 2U);
   }
 };
 
-TEST_F(LostChain, ARebuiltFirstSiteIsOfferedTheChainAndNoClientBelievesItBefore) {
+// In epoch 0, its servers were the whole cluster.
+TEST_F(LostChain, AFirstSiteThatIsRebuiltFromOldFilesServesNothingAndIsOfferedTheChain) {
   for (const LocalProtocol local : {LocalProtocol::kPbft, LocalProtocol::kTrusted}) {
     if (world_) TearDown();
     probes_.clear();
-    grow(test_cluster(1, local == LocalProtocol::kPbft ? 4 : 3, local));
-    world_->inject(CutSite{0, true});
-    rebuild_first_site(*world_, /*key_folders_have_chain=*/false);
-    const std::size_t before = answers();
-    world_->run_for(10s);
-    ASSERT_EQ(world_->machine({0, 0}).epoch(), 0U);
-    ASSERT_TRUE(world_->machine({0, 0}).server().voting());
-    EXPECT_EQ(answers(), before);
-
-    world_->heal();
-    ASSERT_TRUE(first_site_enters(1));
+    const ClusterConfig config = test_cluster(1, local == LocalProtocol::kPbft ? 4 : 3, local);
+    ASSERT_NO_FATAL_FAILURE(rebuild_after_growth(config, /*key_folders_have_chain=*/false));
+    expect_one_readmission();
     EXPECT_TRUE(reached("server takes the chain that a member offers"));
-    EXPECT_TRUE(serves(0));
-    EXPECT_TRUE(first_site_votes());
   }
 }
 
-TEST_F(LostChain, KeyFoldersWithTheChainLeaveNoWindow) {
-  grow(test_cluster(1, 4));
-  world_->inject(CutSite{0, true});
-  rebuild_first_site(*world_, /*key_folders_have_chain=*/true);
-  world_->run_for(10s);
-  EXPECT_EQ(world_->machine({0, 0}).epoch(), 1U);
-  EXPECT_EQ(status({0, 0}).wait().sites_size(), 2);
-}
-
-// Only site 1 knows what the first site has voted for, and no timeout may replace its answer.
-TEST_F(LostChain, ARebuiltFirstSiteWaitsForASilentSiteAfterItHasGotTheChain) {
-  make(test_cluster(1, 4));
-  start();
-  ASSERT_TRUE(changes(grow_to_three_sites));
-  world_->inject(CutSite{2, true});
-  ASSERT_TRUE(serves(0) && serves(0));
-  world_->inject(CutSite{1, true});
-  rebuild_first_site(*world_, /*key_folders_have_chain=*/false);
-  world_->run_for(3s);
-  ASSERT_TRUE(world_->machine({0, 0}).server().voting());
-
-  world_->inject(CutSite{2, false});
-  ASSERT_TRUE(first_site_enters(1));
-  const std::size_t before = answers();
-  world_->run_for(60s);
-  EXPECT_EQ(answers(), before);
-  EXPECT_NE(status({0, 0}).site_silence(), wire::SITE_VOTES);
-  EXPECT_TRUE(reached("store that has witnessed no change stays in doubt"));
+TEST_F(LostChain, AFirstSiteWhoseKeyFoldersHaveTheChainAwaitsNoFounding) {
+  ASSERT_NO_FATAL_FAILURE(
+      rebuild_after_growth(test_cluster(1, 4), /*key_folders_have_chain=*/true));
+  EXPECT_FALSE(status({0, 0}).quarantine().awaits_founding());
+  expect_one_readmission();
 }
 
 TEST_F(LostChain, AnOfferCountsOnlyIfItsLinksHoldAndItIsBounded) {
@@ -141,14 +116,13 @@ TEST_F(LostChain, ARemovedServerGetsNoLaterConfigurationAndStillRetires) {
   EXPECT_TRUE(reached("removed server is refused a later configuration"));
 }
 
-TEST_F(LostChain, ACopyFromBeforeStrictRecoveryWaitsForTheSilentSite) {
+TEST_F(LostChain, ACopyOfASiteFromAnEarlierEpochWaitsForTheSilentSite) {
   make(test_cluster(3, 1, LocalProtocol::kSingle));
   start();
   ASSERT_TRUE(changes(adding_client("first")) && serves(1) && serves(2));
   const epochs::Chain old_chain = world_->chain();
   world_->machine({1, 0}).back_up();
-  world_->reconfigurer().change(
-      [](epochs::Draft& draft, const auto&) { draft.config().strict_recovery = true; });
+  world_->reconfigurer().change(adding_client("second"));
   ASSERT_TRUE(within(
       30s, [this] { return epoch() == 2; }, 1ms));
   // Site 2 enters the epoch, but hears no vote of it, so it cannot contradict the copy.
@@ -172,30 +146,24 @@ TEST_F(LostChain, ACopyFromBeforeStrictRecoveryWaitsForTheSilentSite) {
   EXPECT_EQ(restored.epoch(), 2U);
   ASSERT_EQ(restored.wait().sites_size(), 1);
   EXPECT_EQ(restored.wait().sites(0), 0U);
+  world_->inject(CutSite{0, false});
+  ASSERT_TRUE(within(30s, [this] { return status({1, 0}).quarantine().needs_readmission(); }));
+  world_->inject(DeclareGone{1});
+  world_->reconfigurer().readmit(1);
+  EXPECT_TRUE(serves(1));
 }
 
-TEST_F(LostChain, ASwitchDoesNotDeclareARestoreAgain) {
+TEST_F(LostChain, ASwitchIsNoRestartEvenForANewServerButARestartStillIs) {
   make(test_cluster(3, 1, LocalProtocol::kSingle));
   start();
-  world_->inject(Crash{{1, 0}});
-  world_->machine({1, 0}).declare_restored();
-  world_->inject(Restart{{1, 0}});
-  ASSERT_TRUE(serves(1));
-  expect_service_after_a_change_without_a_site();
-}
-
-TEST_F(LostChain, ASwitchIsNoRestartUnderStrictRecoveryButARestartStillIs) {
-  ClusterConfig config = test_cluster(3, 1, LocalProtocol::kSingle);
-  config.strict_recovery = true;
-  make(config);
-  start();
-  ASSERT_TRUE(serves(1));
-  expect_service_after_a_change_without_a_site();
-  ASSERT_TRUE(changes(replacing({0, 0})));
-  EXPECT_TRUE(serves(1));
+  world_->inject(Crash{{2, 0}});
+  for (const Edit& edit : {adding_client("later"), replacing({0, 0})}) {
+    ASSERT_TRUE(changes(edit));
+    EXPECT_TRUE(serves(1));
+  }
   world_->inject(Crash{{1, 0}});
   world_->inject(Restart{{1, 0}});
-  world_->run_for(60s);
+  world_->run_for(20s);
   EXPECT_EQ(status({1, 0}).wait().sites_size(), 1);
 }
 

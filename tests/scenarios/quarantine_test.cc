@@ -1,10 +1,10 @@
-// With epoch recovery, a site that may have forgotten a promise votes again only in the next epoch
-// (docs/protocols/state-loss.md#quarantine). The checker is not told that a whole site has lost its
-// memory, except after an undeclared restore, so it goes on holding the site to its promises.
+// A store that is empty, a declared copy or contradicted stays in quarantine until a quorum of its
+// site lets it recover, or a chain link lists it (docs/protocols/state-loss.md#quarantine). The
+// checker is not told that a whole site has lost its memory, except after an undeclared restore, so
+// it goes on holding the site to its promises.
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <ostream>
@@ -13,109 +13,55 @@
 #include <utility>
 #include <vector>
 
-#include "returning_site.h"
 #include "sim/attacks/attacks.h"
-#include "sim/faults/lost_voter.h"
-#include "sim/workloads/grown_cluster.h"
+#include "sim/attacks/attacks_quarantine.h"
+#include "sim/faults/restored_cluster.h"
+#include "sim/testing/violations.h"
+#include "state_loss.h"
 
 namespace steward::sim {
 namespace {
 
 constexpr SiteId kStruckSite = 1;
 
-// It tells each server in quarantine whatever would free it, and repeats its own earlier messages.
-class ReassureAndReplay final : public Strategy {
- public:
-  std::string name() const override { return "reassure and replay"; }
-  void send(const Scene& scene, Parcel parcel, std::vector<Parcel>& out) override {
-    wire::Introduction body;
-    if (parcel.message.kind == wire::KIND_INTRODUCTION &&
-        body.ParseFromString(parcel.message.body) && body.has_quarantine_answer()) {
-      body.mutable_quarantine_answer()->set_is_intact(true);
-      body.mutable_quarantine_answer()->set_has_heard(false);
-      parcel.message.body = body.SerializeAsString();
-      for (int i = 0; i < kReplays && !said_.empty(); ++i) {
-        out.push_back({parcel.to, said_[scene.random.below(said_.size())]});
-      }
-    } else if (parcel.to != scene.self && said_.size() < kRemembered) {
-      said_.push_back(parcel.message);
-    }
-    out.push_back(std::move(parcel));
-  }
-
- private:
-  static constexpr int kReplays = 8;
-  static constexpr std::size_t kRemembered = 20'000;
-  std::vector<step::Outgoing> said_;
-};
-
-class EpochRecovery : public ReturningSiteCase {
+class Quarantined : public StateLossCase {
  protected:
-  void make(ClusterConfig config) {
-    config.epoch_recovery = true;
-    config.ordering.checkpoint_interval = config.ordering.wide_checkpoint_interval = 16;
-    config.ordering.wide_window = 4;
-    WorldOptions options;
-    options.workload.users = 1;
-    options.workload.think = 250ms;
-    world_ = *World::make(config, options);
+  // From now on these servers must promise nothing in this epoch or an earlier one.
+  void demand_silence(const Servers& servers) {
+    silent_ = {servers.begin(), servers.end()};
+    silent_until_ = epoch() + 1;
     world_->network().lose([this](ServerId from, ServerId /*to*/, const Bytes& frame) {
       watch(from, frame);
       return false;
     });
   }
-  // Afterwards the site has promises and stable checkpoints to forget.
-  void start(SiteId site = kStruckSite) {
-    world_->reconfigurer();
-    world_->start_clients();
-    ASSERT_TRUE(within(10s, [&] { return vote(members_of(site)); }));
-    ASSERT_TRUE(orders(20));
-    ASSERT_TRUE(acknowledges(site));
-  }
-  testing::AssertionResult orders(Sequence batches) {
-    const Sequence goal = world_->checker().agreed() + batches;
-    return within(60s, [&] { return world_->checker().agreed() >= goal; });
-  }
-
-  // From now on these servers must promise nothing in this epoch or an earlier one.
-  void demand_silence(const std::vector<ServerId>& servers) {
-    silent_ = {servers.begin(), servers.end()};
-    silent_until_ = epoch() + 1;
-  }
-  void wipe(const std::vector<ServerId>& servers) {
+  void wipe(const Servers& servers) {
     strike<Wipe>(servers);
     demand_silence(servers);
     world_->run_for(500ms);
     strike<Restart>(servers);
   }
-  void restore(const std::vector<ServerId>& servers) {
-    strike<Rollback>(servers);
-    demand_silence(servers);
+  void start_as_copies(const Servers& servers) {
     world_->run_for(500ms);
+    demand_silence(servers);
     for (const ServerId id : servers) world_->machine(id).declare_restored();
     strike<Restart>(servers);
   }
+  void restore(const Servers& servers) {
+    strike<Rollback>(servers);
+    start_as_copies(servers);
+  }
 
   // The servers ask for an operator, and the other sites go on meanwhile.
-  void expect_quarantine(const std::vector<ServerId>& servers, wire::QuarantineReason reason) {
-    const auto is_held = [&](ServerId id) {
-      const wire::Quarantine now = status(id).quarantine();
-      return world_->machine(id).is_executor() ||
-             (now.reason() == reason && now.needs_readmission() && now.free_from() == epoch() + 1);
-    };
-    ASSERT_TRUE(within(30s, [&] { return std::ranges::all_of(servers, is_held); }));
+  void expect_quarantine(const Servers& servers, wire::QuarantineReason reason) {
+    ASSERT_TRUE(ask_for_readmission(servers, reason));
     ASSERT_TRUE(acknowledges(2));
     world_->run_for(1s);
-    EXPECT_TRUE(std::ranges::all_of(servers, is_held)) << describe();
+    ASSERT_TRUE(ask_for_readmission(servers, reason));
   }
-  void readmit(SiteId site = kStruckSite) {
-    ASSERT_TRUE(begins_next_epoch());
-    ASSERT_TRUE(world_->chain().current().config.epoch_recovery);
-    ASSERT_TRUE(within(60s, [&] { return vote(members_of(site)); }));
-  }
-  void readmit_and_lose_another_site(SiteId site = kStruckSite) {
-    ASSERT_NO_FATAL_FAILURE(readmit(site));
-    expect_to_stand_in_for(2, site);
+  void readmit_and_lose_another_site() {
+    ASSERT_TRUE(readmits(kStruckSite));
+    expect_to_stand_in_for(2, kStruckSite);
   }
 
   void TearDown() override { EXPECT_EQ(broken_silence_, std::set<std::string>()); }
@@ -141,9 +87,9 @@ class EpochRecovery : public ReturningSiteCase {
   std::set<std::string> broken_silence_;
 };
 
-// --- lost disks
+// --- one lost disk
 
-class OneLostDisk : public EpochRecovery, public testing::WithParamInterface<NamedCluster> {};
+class OneLostDisk : public Quarantined, public testing::WithParamInterface<NamedCluster> {};
 
 INSTANTIATE_TEST_SUITE_P(
     Quarantine, OneLostDisk,
@@ -152,19 +98,17 @@ INSTANTIATE_TEST_SUITE_P(
                     NamedCluster{"Trusted", cluster_around(kStruckSite, LocalProtocol::kTrusted)},
                     NamedCluster{"WidePbft", cluster_around(kStruckSite, LocalProtocol::kPbft,
                                                             WideProtocol::kPbft)},
-                    NamedCluster{"Steward", cluster_around(kStruckSite, LocalProtocol::kPbft,
-                                                           WideProtocol::kSteward)}),
+                    NamedCluster{"Steward", three_steward_sites()}),
     testing::PrintToStringParamName());
 
 // In the composable architecture, the site does not even need the others.
 TEST_P(OneLostDisk, NeedsNoOperator) {
-  make(GetParam().config);
-  ASSERT_NO_FATAL_FAILURE(start());
+  ASSERT_NO_FATAL_FAILURE(start(GetParam().config));
   world_->inject(CutSite{kStruckSite, GetParam().config.wide != WideProtocol::kSteward});
   world_->inject(Wipe{{kStruckSite, 1}});
   world_->inject(Restart{{kStruckSite, 1}});
   EXPECT_EQ(status({kStruckSite, 1}).quarantine().reason(), wire::QUARANTINE_EMPTY);
-  ASSERT_TRUE(within(60s, [this] { return vote(members_of(kStruckSite)); }));
+  ASSERT_TRUE(come_to_vote(members_of(kStruckSite)));
   world_->inject(CutSite{kStruckSite, false});
   EXPECT_EQ(epoch(), 0U);
   world_->inject(Crash{{kStruckSite, 2}});
@@ -172,6 +116,183 @@ TEST_P(OneLostDisk, NeedsNoOperator) {
   ASSERT_TRUE(acknowledges(kStruckSite));
   expect_acknowledged_writes_at(kStruckSite);
 }
+
+class Witnesses : public Quarantined, public testing::WithParamInterface<NamedCluster> {
+ protected:
+  static constexpr ServerId kEmpty{0, 2};
+  static constexpr ServerId kWitness{0, 1};
+};
+
+INSTANTIATE_TEST_SUITE_P(
+    Quarantine, Witnesses,
+    testing::Values(NamedCluster{"Pbft", test_cluster(1, 4)},
+                    NamedCluster{"Paxos", test_cluster(1, 3, LocalProtocol::kPaxos)},
+                    NamedCluster{"Steward",
+                                 test_cluster(1, 4, LocalProtocol::kPbft, WideProtocol::kSteward)}),
+    testing::PrintToStringParamName());
+
+// The peers that have heard from it could be Byzantine, and deny it.
+TEST_P(Witnesses, AnEmptyStoreRecoversAlthoughNoPeerHasHeardFromIt) {
+  make(GetParam().config);
+  world_->inject(Wipe{kEmpty});
+  ASSERT_TRUE(orders(4));
+  world_->inject(Restart{kEmpty});
+  ASSERT_TRUE(come_to_vote({kEmpty}));
+  EXPECT_TRUE(has_recovered(kEmpty));
+}
+
+TEST_P(Witnesses, OneFewerThanAQuorumEndsNeitherTheQuarantineNorTheRecovery) {
+  ASSERT_NO_FATAL_FAILURE(start(GetParam().config));
+  bool hides_everything = true;
+  world_->network().lose([&hides_everything](ServerId from, ServerId to, const Bytes& frame) {
+    wire::Envelope envelope;
+    wire::Introduction body;
+    return from == kWitness && to == kEmpty && envelope.ParseFromString(frame) &&
+           envelope.kind() == wire::KIND_INTRODUCTION && body.ParseFromString(envelope.body()) &&
+           (hides_everything || body.answer().known().since() > 0);
+  });
+  world_->inject(Wipe{kEmpty});
+  world_->inject(Restart{kEmpty});
+  world_->run_for(3s);
+  EXPECT_EQ(status(kEmpty).quarantine().reason(), wire::QUARANTINE_EMPTY);
+
+  hides_everything = false;
+  ASSERT_TRUE(within(5s, [this] { return has_recovered(kEmpty); }));
+  ASSERT_TRUE(orders(128));  // That is beyond all that the server can have voted for.
+  world_->run_for(2s);
+  EXPECT_FALSE(vote({kEmpty}));
+  world_->network().lose({});
+  EXPECT_TRUE(come_to_vote({kEmpty}));
+}
+
+// The link waits for the two new servers. The empty one cannot know whether it has formed already.
+TEST_F(Quarantined, AServerAtTheEndOfItsEpochIsNoWitness) {
+  ASSERT_NO_FATAL_FAILURE(start(test_cluster(1, 4)));
+  std::vector<Bytes> joining;
+  world_->reconfigurer().change([&joining](epochs::Draft& draft, const auto& new_key) {
+    for (const ServerIndex index : {2U, 3U}) {
+      draft.replace_server({0, index}, joining.emplace_back(new_key()), {});
+    }
+  });
+  const wire::AllReady& ready = world_->reconfigurer().progress().ready;
+  ASSERT_TRUE(within(
+      30s, [&ready] { return ready.signatures_size() == 4; }, 100us));
+  for (const Bytes& key : joining) world_->cluster().host(key).pause(true);
+  world_->run_for(1s);
+  wipe({{0, 1}});
+  world_->run_for(3s);
+  ASSERT_TRUE(vote({{0, 0}, {0, 2}, {0, 3}}));
+  ASSERT_EQ(epoch(), 0U);
+  EXPECT_EQ(status({0, 1}).quarantine().reason(), wire::QUARANTINE_EMPTY);
+
+  for (const Bytes& key : joining) world_->cluster().host(key).pause(false);
+  EXPECT_TRUE(within(60s, [this] { return epoch() == 1 && vote(everybody()); }));
+  expect_one_history();
+}
+
+// Three of its peers have forgotten its reach since, and so are no witnesses.
+TEST_F(Quarantined, AServerThatTooFewPeersRememberVotesInTheNextEpoch) {
+  ASSERT_NO_FATAL_FAILURE(start(test_cluster(1, 7, LocalProtocol::kPbft, WideProtocol::kSteward)));
+  const ServerId absent{0, 6};
+  world_->inject(Wipe{absent});
+  for (ServerIndex i = 1; i <= 3; ++i) {
+    world_->inject(Wipe{{0, i}});
+    world_->inject(Restart{{0, i}});
+    ASSERT_TRUE(come_to_vote({{0, i}}));
+    ASSERT_TRUE(orders(4));
+  }
+  world_->inject(Restart{absent});
+  EXPECT_FALSE(within(5s, [&] { return vote({absent}); }));
+  ASSERT_TRUE(begins_next_epoch());
+  EXPECT_TRUE(come_to_vote({absent}));
+}
+
+// --- most disks of the only site
+
+class OnlyIntactServer : public Quarantined, public testing::WithParamInterface<WideProtocol> {
+ protected:
+  using State = std::pair<Sequence, crypto::Digest>;
+  static constexpr ServerId kIntact{0, 3};
+
+  void SetUp() override { start(test_cluster(1, 4, LocalProtocol::kPbft, GetParam())); }
+  State intact_state() {
+    replica::Server& server = world_->machine(kIntact).server();
+    return {server.executed(), server.state_digest()};
+  }
+  // Nothing tells three copies from a quorum that has restarted, so they begin another history.
+  State roll_back_the_others() {
+    allow_violation("");
+    strike<Backup>(others_);
+    EXPECT_TRUE(orders(20));
+    strike<Rollback>(others_);
+    world_->run_for(500ms);
+    return intact_state();
+  }
+  void expect_to_keep(const State& state) {
+    ASSERT_TRUE(ask_for_readmission({kIntact}, wire::QUARANTINE_OUTVOTED));
+    ASSERT_TRUE(within(60s, [&] { return status({0, 0}).local_stable() > state.first + 48; }));
+    cut_power({kIntact});
+    world_->run_for(2s);
+    EXPECT_EQ(status(kIntact).quarantine().reason(), wire::QUARANTINE_OUTVOTED);
+    ask_for_snapshot(*world_, world_->machine(kIntact));
+    world_->run_for(100ms);
+    EXPECT_EQ(intact_state(), state);
+  }
+
+  const Servers others_ = {{0, 0}, {0, 1}, {0, 2}};
+};
+
+INSTANTIATE_TEST_SUITE_P(Quarantine, OnlyIntactServer,
+                         testing::Values(WideProtocol::kPaxos, WideProtocol::kSteward),
+                         [](const auto& wide) {
+                           return wide.param == WideProtocol::kPaxos ? "Composable" : "Steward";
+                         });
+
+// The volumes are only missing, so the checker holds the servers to all that they have said.
+TEST_P(OnlyIntactServer, OutlastsThreeEmptyDisksUntilTheRealOnesReturn) {
+  strike<Crash>(others_);
+  world_->run_for(500ms);
+  const auto before = intact_state();
+  for (const ServerId id : others_) {
+    world_->machine(id).back_up();
+    world_->machine(id).wipe();
+  }
+  demand_silence(others_);
+  strike<Restart>(others_);
+  EXPECT_TRUE(stays_stopped(others_));
+  cut_power({kIntact});
+  EXPECT_TRUE(stays_stopped(everybody()));
+  EXPECT_TRUE(ask_for_readmission(others_, wire::QUARANTINE_EMPTY));
+  EXPECT_FALSE(status({0, 0}).quarantine().awaits_founding());
+  EXPECT_EQ(intact_state(), before);
+
+  strike<Crash>(others_);
+  for (const ServerId id : others_) world_->machine(id).restore();
+  demand_silence({});
+  strike<Restart>(others_);
+  ASSERT_TRUE(come_to_vote(everybody()));
+  ASSERT_TRUE(acknowledges(0));
+  expect_acknowledged_writes_at(0);
+  expect_one_history();
+}
+
+TEST_P(OnlyIntactServer, KeepsItsStateFromThreeUndeclaredCopies) {
+  const auto before = roll_back_the_others();
+  strike<Restart>(others_);
+  expect_to_keep(before);
+}
+
+// By then, the copies have taken more steps than they had forgotten.
+TEST_P(OnlyIntactServer, KeepsItsStateFromThreeUndeclaredCopiesThatStartLongBeforeIt) {
+  const auto before = roll_back_the_others();
+  world_->inject(Crash{kIntact});
+  strike<Restart>(others_);
+  ASSERT_TRUE(within(60s, [&] { return status({0, 0}).sequence() > before.first + 48; }));
+  world_->inject(Restart{kIntact});
+  expect_to_keep(before);
+}
+
+// --- most disks of one site among several
 
 enum class Survivors { kKeepRunning, kStartFirst, kStartLater, kStartAfterReadmission };
 
@@ -189,12 +310,9 @@ std::vector<DiskLoss> disk_losses() {
   using enum Survivors;
   using Local = LocalProtocol;
   return {{"PbftTwo", 2},
-          {"PbftTwoAfterTheSurvivors", 2, kStartFirst},
-          {"PbftTwoBeforeTheSurvivors", 2, kStartLater},
           {"PbftTwoWithoutTheSurvivors", 2, kStartAfterReadmission},
           {"PbftThree", 3},
           {"PbftThreeAfterTheSurvivor", 3, kStartFirst},
-          {"PbftThreeBeforeTheSurvivor", 3, kStartLater},
           {"PbftThreeWithoutTheSurvivor", 3, kStartAfterReadmission},
           {"PbftAll", 4},
           {"PbftThreeOfTheLeaderSite", 3, kStartLater, Local::kPbft, WideProtocol::kPaxos, 0},
@@ -211,17 +329,16 @@ std::vector<DiskLoss> disk_losses() {
           {"StewardAll", 4, kKeepRunning, Local::kPbft, WideProtocol::kSteward}};
 }
 
-class ManyLostDisks : public EpochRecovery, public testing::WithParamInterface<DiskLoss> {};
+class ManyLostDisks : public Quarantined, public testing::WithParamInterface<DiskLoss> {};
 
 INSTANTIATE_TEST_SUITE_P(Quarantine, ManyLostDisks, testing::ValuesIn(disk_losses()),
                          testing::PrintToStringParamName());
 
 TEST_P(ManyLostDisks, SilenceTheSiteUntilItIsReadmitted) {
   const DiskLoss& loss = GetParam();
-  make(cluster_around(loss.site, loss.local, loss.wide));
-  ASSERT_NO_FATAL_FAILURE(start(loss.site));
-  std::vector<ServerId> lost = members_of(loss.site);
-  const std::vector<ServerId> survivors(lost.begin() + loss.disks, lost.end());
+  ASSERT_NO_FATAL_FAILURE(start(cluster_around(loss.site, loss.local, loss.wide)));
+  Servers lost = members_of(loss.site);
+  const Servers survivors(lost.begin() + loss.disks, lost.end());
   lost.resize(loss.disks);
   if (loss.survivors != Survivors::kKeepRunning) strike<Crash>(survivors);
   if (loss.survivors == Survivors::kStartFirst) {
@@ -233,127 +350,82 @@ TEST_P(ManyLostDisks, SilenceTheSiteUntilItIsReadmitted) {
     strike<Restart>(survivors);
   }
   ASSERT_NO_FATAL_FAILURE(expect_quarantine(lost, wire::QUARANTINE_EMPTY));
-  ASSERT_TRUE(begins_next_epoch());
+  world_->reconfigurer().readmit(loss.site);
+  ASSERT_TRUE(within(60s, [this] { return epoch() == 1; }));
   if (loss.survivors == Survivors::kStartAfterReadmission) {
     world_->run_for(3s);
     strike<Restart>(survivors);
   }
-  ASSERT_TRUE(within(60s, [&] { return vote(members_of(loss.site)); }));
+  ASSERT_TRUE(come_to_vote(members_of(loss.site)));
   expect_to_stand_in_for(2, loss.site);
 }
 
-TEST_F(EpochRecovery, ARestartDoesNotEndAQuarantineOrForgetWhenItEnds) {
-  make(cluster_around(kStruckSite));
-  ASSERT_NO_FATAL_FAILURE(start());
-  const std::vector<ServerId> all = members_of(kStruckSite);
+TEST_F(Quarantined, NoRestartEndsAQuarantineOrVoidsAListedToken) {
+  ASSERT_NO_FATAL_FAILURE(start(cluster_around(kStruckSite)));
+  const Servers all = members_of(kStruckSite);
   wipe(all);
-  world_->run_for(30ms);  // No other site has answered yet.
+  world_->run_for(30ms);
   cut_power(all);
   ASSERT_NO_FATAL_FAILURE(expect_quarantine(all, wire::QUARANTINE_EMPTY));
-  strike<Crash>(all);
-  ASSERT_TRUE(begins_next_epoch());
-  strike<Restart>(all);
-  ASSERT_TRUE(within(60s, [&] { return vote(all); }));
+  world_->reconfigurer().readmit(kStruckSite);
+  ASSERT_TRUE(within(
+      60s, [this] { return epoch() == 1; }, 1ms));
+  cut_power(all, 2s);
+  ASSERT_TRUE(come_to_vote(all));
   expect_to_stand_in_for(2, kStruckSite);
 }
 
-TEST_F(EpochRecovery, ASiteThatIsRebuiltOnlyAfterTheChangeNeedsNoSecondOne) {
-  make(cluster_around(kStruckSite));
-  ASSERT_NO_FATAL_FAILURE(start());
-  const std::vector<ServerId> all = members_of(kStruckSite);
-  strike<Wipe>(all);
-  demand_silence(all);
-  ASSERT_TRUE(begins_next_epoch());
-  ASSERT_TRUE(orders(40));
-  strike<Restart>(all);
-  ASSERT_TRUE(within(60s, [&] { return vote(all); }));
-  expect_to_stand_in_for(2, kStruckSite);
+// The link could be older than their stores, so they could have voted in its epoch.
+TEST_F(Quarantined, AChangeDoesNotAdmitStoresThatAreDown) {
+  for (const Disks disks : {Disks::kEmpty, Disks::kBackups}) {
+    ASSERT_NO_FATAL_FAILURE(start(cluster_around(kStruckSite, LocalProtocol::kPaxos)));
+    const Servers all = members_of(kStruckSite);
+    world_->inject(BackUpSite{kStruckSite});
+    ASSERT_TRUE(orders(10));
+    world_->disk_faults().lose_site(kStruckSite, disks);
+    const bool is_empty = disks == Disks::kEmpty;
+    ASSERT_TRUE(is_empty ? ask_for_readmission(all, wire::QUARANTINE_EMPTY)
+                         : is_contradicted(kStruckSite));
+    strike<Crash>(all);
+    ASSERT_TRUE(begins_next_epoch());
+    demand_silence(all);
+    strike<Restart>(all);
+    ASSERT_TRUE(within(30s, [&] { return status(all.back()).epoch() == 1; }));
+    ASSERT_NO_FATAL_FAILURE(
+        expect_quarantine(all, is_empty ? wire::QUARANTINE_EMPTY : wire::QUARANTINE_UNLISTED));
+    EXPECT_TRUE(readmits(kStruckSite));
+    expect_one_history();
+  }
 }
 
-// Only site 0 knows of the last write, and it is away when the other two meet.
-TEST_F(EpochRecovery, ALostSiteFormsNoQuorumWithOneThatHasNeverHeardFromIt) {
-  make(cluster_around(kStruckSite, LocalProtocol::kSingle));
-  world_->inject(Crash{{2, 0}});
-  world_->run_for(1s);
-  world_->inject(DeclareGone{2});
-  ASSERT_NO_FATAL_FAILURE(start());
-  world_->inject(Crash{{0, 0}});
+TEST_F(Quarantined, AnIdleClusterThatWasRaisedReadmitsItsEmptyLeaderSite) {
+  WorldOptions options;
+  options.rules = Rules::oldest().number();
+  ASSERT_NO_FATAL_FAILURE(start(cluster_around(0), options));
+  world_->inject(Upgrade{});
+  ASSERT_TRUE(within(30s, [this] { return world_->checker().rules().is(Rules::newest()); }));
+  world_->client_pool().stop();
+  ASSERT_TRUE(world_->settle(30s));
+  wipe(members_of(0));
+  ASSERT_TRUE(ask_for_readmission(members_of(0), wire::QUARANTINE_EMPTY));
+  ASSERT_TRUE(readmits(0));
+  expect_to_stand_in_for(2, 0);
+}
+
+TEST_F(Quarantined, AReadmissionNeedsNoStatementAboutAnotherSiteThatIsDown) {
+  ASSERT_NO_FATAL_FAILURE(start(test_cluster(5, 1, LocalProtocol::kSingle)));
+  world_->inject(Crash{{4, 0}});
   wipe({{kStruckSite, 0}});
-  world_->inject(Restart{{2, 0}});
-  world_->run_for(20s);
-  EXPECT_EQ(status({kStruckSite, 0}).quarantine().reason(), wire::QUARANTINE_EMPTY);
-  world_->inject(Restart{{0, 0}});
-  world_->run_for(2s);
-  world_->inject(DeclareGone{kStruckSite});  // Site 2 has started empty, and waits for it.
   ASSERT_NO_FATAL_FAILURE(expect_quarantine({{kStruckSite, 0}}, wire::QUARANTINE_EMPTY));
-  readmit_and_lose_another_site();
-}
-
-bool is_steward_protocol(const Bytes& frame) {
-  wire::Envelope envelope;
-  return envelope.ParseFromString(frame) &&
-         (envelope.kind() == wire::KIND_SITE_WORD || envelope.kind() == wire::KIND_HIERARCHY);
-}
-
-// Its first Proposals could still arrive anywhere, so the checker holds the site to them.
-TEST_F(EpochRecovery, AnUnheardLeaderSiteThatStartsAnewContradictsNoProposal) {
-  make(cluster_around(0, LocalProtocol::kPbft, WideProtocol::kSteward));
-  world_->network().lose([](ServerId from, ServerId to, const Bytes& frame) {
-    return from.site == 0 && to.site != 0 && is_steward_protocol(frame);
-  });
-  world_->start_clients();
-  ASSERT_TRUE(within(10s, [this] { return world_->checker().wide_proposals() > 0; }));
-  world_->run_for(1s);
-  strike<Wipe>(members_of(0));
-  world_->checker().site_lost_memory(0);
-  world_->network().lose([](ServerId, ServerId, const Bytes&) { return false; });
-  strike<Restart>(members_of(0));
-  ASSERT_TRUE(acknowledges(0));
-  EXPECT_EQ(status({0, 0}).wide_view(), 0U);
-}
-
-// The site executes the first update with its own Accept, which no other site has seen. Site 2
-// accepts only the opening batch.
-TEST_F(EpochRecovery, AStewardSiteThatAloneHasExecutedABatchDoesNotCountAsNew) {
-  make(cluster_around(kStruckSite, LocalProtocol::kPbft, WideProtocol::kSteward));
-  world_->reconfigurer();
-  world_->network().lose([this](ServerId from, ServerId to, const Bytes& frame) {
-    const bool is_cut =
-        from.site == kStruckSite || (to.site == 2 && world_->checker().agreed() > 0);
-    return from.site != to.site && is_cut && is_steward_protocol(frame);
-  });
-  ASSERT_TRUE(acknowledges(kStruckSite));
-  ASSERT_EQ(status({0, 0}).sequence(), 1U);
-  const std::vector<ServerId> all = members_of(kStruckSite);
-  wipe(all);
-  world_->run_for(1s);
-  ASSERT_EQ(status(all[0]).quarantine().reason(), wire::QUARANTINE_EMPTY);
-  world_->network().lose([](ServerId, ServerId, const Bytes&) { return false; });
-  ASSERT_NO_FATAL_FAILURE(expect_quarantine(all, wire::QUARANTINE_EMPTY));
-  ASSERT_NO_FATAL_FAILURE(readmit());
-  expect_acknowledged_writes_at(kStruckSite);
-}
-
-// A composed site votes only after others have confirmed its start, also in a later epoch.
-TEST_F(EpochRecovery, ASiteThatNoOtherHasHeardInItsEpochAcknowledgesNothing) {
-  make(cluster_around(kStruckSite, LocalProtocol::kPaxos));
-  ASSERT_TRUE(acknowledges(kStruckSite));
-  world_->network().lose([this](ServerId from, ServerId to, const Bytes& frame) {
-    wire::Envelope envelope;
-    return from.site == kStruckSite && to.site != kStruckSite &&
-           world_->machine(from).epoch() > 0 && envelope.ParseFromString(frame) &&
-           envelope.kind() == wire::KIND_SITE_DATA;
-  });
-  ASSERT_TRUE(begins_next_epoch());
-  ASSERT_TRUE(acknowledges(0));
-  world_->run_for(2 * wide_view_change(world_->config()));
-  world_->inject(CutSite{2, true});
-  EXPECT_FALSE(acknowledges(kStruckSite));
+  ASSERT_TRUE(readmits(kStruckSite));
+  world_->inject(Crash{{2, 0}});
+  EXPECT_TRUE(acknowledges(kStruckSite));
+  expect_one_history();
 }
 
 // --- copies
 
-class CopiesOfDifferentMoments : public EpochRecovery,
+class CopiesOfDifferentMoments : public Quarantined,
                                  public testing::WithParamInterface<NamedCluster> {};
 
 INSTANTIATE_TEST_SUITE_P(
@@ -361,19 +433,18 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(NamedCluster{"WidePaxos", cluster_around(kStruckSite)},
                     NamedCluster{"WidePbft", cluster_around(kStruckSite, LocalProtocol::kPbft,
                                                             WideProtocol::kPbft)},
-                    NamedCluster{"Steward", cluster_around(kStruckSite, LocalProtocol::kPbft,
-                                                           WideProtocol::kSteward)}),
+                    NamedCluster{"Steward", three_steward_sites()}),
     testing::PrintToStringParamName());
 
 // The Byzantine server keeps its disk and all that it has said, also in the next epoch.
 TEST_P(CopiesOfDifferentMoments, StaySilentBesideAByzantineServerThatReplays) {
   make(GetParam().config);
   std::vector<StrategyPtr> strategies;
-  strategies.push_back(std::make_unique<ReassureAndReplay>());
+  strategies.push_back(mislead_quarantine(true));
   strategies.push_back(replay_site_data());
   world_->corrupt({{kStruckSite, 3}}, std::move(strategies));
-  ASSERT_NO_FATAL_FAILURE(start());
-  const std::vector<ServerId> copies{{kStruckSite, 0}, {kStruckSite, 1}, {kStruckSite, 2}};
+  ASSERT_TRUE(orders(20));
+  const Servers copies{{kStruckSite, 0}, {kStruckSite, 1}, {kStruckSite, 2}};
   for (const ServerId id : copies) {
     world_->inject(Backup{id});
     ASSERT_TRUE(acknowledges(kStruckSite));
@@ -384,7 +455,7 @@ TEST_P(CopiesOfDifferentMoments, StaySilentBesideAByzantineServerThatReplays) {
   readmit_and_lose_another_site();
 }
 
-class UndeclaredRestore : public EpochRecovery, public testing::WithParamInterface<NamedCluster> {};
+class UndeclaredRestore : public Quarantined, public testing::WithParamInterface<NamedCluster> {};
 
 INSTANTIATE_TEST_SUITE_P(
     Quarantine, UndeclaredRestore,
@@ -395,13 +466,12 @@ INSTANTIATE_TEST_SUITE_P(
     testing::PrintToStringParamName());
 
 TEST_P(UndeclaredRestore, IsContradictedAndEndsInQuarantine) {
-  make(GetParam().config);
-  ASSERT_NO_FATAL_FAILURE(start());
-  const std::vector<ServerId> all = members_of(kStruckSite);
+  ASSERT_NO_FATAL_FAILURE(start(GetParam().config));
+  const Servers all = members_of(kStruckSite);
   strike<Backup>(all);
   ASSERT_TRUE(acknowledges(kStruckSite));
   ASSERT_TRUE(orders(10));
-  world_->disk_faults().lose_site(kStruckSite, DiskFaults::Disks::kBackups);
+  world_->disk_faults().lose_site(kStruckSite, Disks::kBackups);
   ASSERT_NO_FATAL_FAILURE(expect_quarantine(all, wire::QUARANTINE_CONTRADICTED));
   demand_silence(all);
   cut_power(all);
@@ -418,7 +488,7 @@ struct SecondRestore {
 };
 void PrintTo(const SecondRestore& restore, std::ostream* out) { *out << restore.name; }
 
-class ReadmittedSite : public EpochRecovery, public testing::WithParamInterface<SecondRestore> {};
+class ReadmittedSite : public Quarantined, public testing::WithParamInterface<SecondRestore> {};
 
 INSTANTIATE_TEST_SUITE_P(
     Quarantine, ReadmittedSite,
@@ -428,119 +498,61 @@ INSTANTIATE_TEST_SUITE_P(
                     SecondRestore{"FromTheNewEpoch", CopyTaken::kAfterReadmission}),
     testing::PrintToStringParamName());
 
-// A copy from the quarantine says that the server is free in the epoch that has since begun.
+// A copy from the quarantine has the token that the first readmission lists.
 TEST_P(ReadmittedSite, ThatIsRestoredAgainNeedsAnotherEpoch) {
-  make(cluster_around(kStruckSite));
-  ASSERT_NO_FATAL_FAILURE(start());
-  const std::vector<ServerId> all = members_of(kStruckSite);
+  ASSERT_NO_FATAL_FAILURE(start(cluster_around(kStruckSite)));
+  const Servers all = members_of(kStruckSite);
   strike<Backup>(all);
   ASSERT_TRUE(acknowledges(kStruckSite));
   restore(all);
   ASSERT_NO_FATAL_FAILURE(expect_quarantine(all, wire::QUARANTINE_RESTORED));
   if (GetParam().taken == CopyTaken::kInQuarantine) strike<Backup>(all);
-  ASSERT_NO_FATAL_FAILURE(readmit());
+  ASSERT_TRUE(readmits(kStruckSite));
   if (GetParam().taken == CopyTaken::kAfterReadmission) strike<Backup>(all);
   ASSERT_TRUE(acknowledges(kStruckSite));
   ASSERT_TRUE(orders(10));
 
   if (GetParam().is_declared) {
     restore(all);
-    ASSERT_NO_FATAL_FAILURE(expect_quarantine(all, wire::QUARANTINE_RESTORED));
+    const bool is_of_this_epoch = GetParam().taken == CopyTaken::kAfterReadmission;
+    ASSERT_NO_FATAL_FAILURE(expect_quarantine(
+        all, is_of_this_epoch ? wire::QUARANTINE_RESTORED : wire::QUARANTINE_UNLISTED));
   } else {
     demand_silence({});
-    for (const ServerId id : all) world_->machine(id).declare_restored(false);
-    world_->disk_faults().lose_site(kStruckSite, DiskFaults::Disks::kBackups);
+    world_->disk_faults().lose_site(kStruckSite, Disks::kBackups);
     ASSERT_NO_FATAL_FAILURE(expect_quarantine(all, wire::QUARANTINE_CONTRADICTED));
   }
   readmit_and_lose_another_site();
   EXPECT_EQ(epoch(), 2U);
 }
 
-// --- the first start
-
-// The site has ordered without it, and needs it for a quorum when it comes.
-TEST_F(EpochRecovery, ALateServerJoinsItsNewSite) {
-  make(cluster_around(kStruckSite));
-  world_->inject(Crash{{kStruckSite, 3}});
-  ASSERT_TRUE(acknowledges(kStruckSite));
-  world_->inject(Crash{{kStruckSite, 2}});
-  world_->inject(Restart{{kStruckSite, 3}});
-  strike<Crash>(members_of(2));
-  EXPECT_TRUE(acknowledges(kStruckSite));
+TEST_F(Quarantined, DeclaredCopiesOfAllNodesAreReadmittedBesideTheirExecutors) {
+  ASSERT_NO_FATAL_FAILURE(start(cluster_around(kStruckSite, LocalProtocol::kTrusted)));
+  const Servers nodes{{kStruckSite, 0}, {kStruckSite, 1}, {kStruckSite, 2}};
+  strike<Backup>(nodes);
+  ASSERT_TRUE(orders(40));
+  restore(nodes);
+  ASSERT_NO_FATAL_FAILURE(expect_quarantine(nodes, wire::QUARANTINE_RESTORED));
+  readmit_and_lose_another_site();
 }
 
-TEST_F(EpochRecovery, ANewClusterWaitsForALateSite) {
-  make(cluster_around(kStruckSite));
-  strike<Crash>(members_of(kStruckSite));
-  world_->run_for(20s);
-  const wire::StatusReply waiting = status({0, 0});
-  EXPECT_FALSE(waiting.quarantine().needs_readmission());
-  ASSERT_EQ(waiting.wait().sites_size(), 1);
-  EXPECT_EQ(waiting.wait().sites(0), kStruckSite);
-  strike<Restart>(members_of(kStruckSite));
-  ASSERT_TRUE(acknowledges(0));
-  expect_to_stand_in_for(2, kStruckSite);
-}
+class DeclaredCopies : public Quarantined, public testing::WithParamInterface<NamedCluster> {};
 
-class FirstStart : public EpochRecovery, public testing::WithParamInterface<NamedCluster> {};
+INSTANTIATE_TEST_SUITE_P(Quarantine, DeclaredCopies,
+                         testing::Values(NamedCluster{"Composable", cluster_around(kStruckSite)},
+                                         NamedCluster{"Steward", three_steward_sites()}),
+                         testing::PrintToStringParamName());
 
-INSTANTIATE_TEST_SUITE_P(
-    Quarantine, FirstStart,
-    testing::Values(NamedCluster{"WidePaxos", cluster_around(kStruckSite)},
-                    NamedCluster{"Trusted", cluster_around(0, LocalProtocol::kTrusted)},
-                    NamedCluster{"Steward", cluster_around(kStruckSite, LocalProtocol::kPbft,
-                                                           WideProtocol::kSteward)}),
-    testing::PrintToStringParamName());
-
-// Under the Steward protocol, the late site no longer counts as new.
-TEST_P(FirstStart, GoesOnWithoutASiteThatIsDeclaredGoneAndTakesItInLater) {
-  make(GetParam().config);
-  const std::vector<ServerId> late = members_of(kStruckSite);
-  strike<Crash>(late);
+TEST_P(DeclaredCopies, OfAllMachinesReplayTheirLogsForASnapshotAndStaySilent) {
+  ASSERT_NO_FATAL_FAILURE(start(GetParam().config));
   world_->run_for(1s);
-  world_->inject(DeclareGone{kStruckSite});
-  ASSERT_NO_FATAL_FAILURE(start(0));
-  strike<Restart>(late);
-  if (GetParam().config.wide == WideProtocol::kSteward) {
-    ASSERT_NO_FATAL_FAILURE(expect_quarantine(late, wire::QUARANTINE_EMPTY));
-    ASSERT_NO_FATAL_FAILURE(readmit());
-  }
-  ASSERT_TRUE(within(60s, [&] { return vote(late); }));
-  expect_to_stand_in_for(2, kStruckSite);
-}
-
-// --- variants of lost_chain_test.cc and stable_checkpoint_test.cc
-
-// Its servers first run epoch 0 again, in which they are the whole cluster.
-TEST_F(EpochRecovery, TheRebuiltFirstSiteOfAGrownClusterGoesIntoQuarantine) {
-  make(test_cluster(1, 4));
-  ASSERT_NO_FATAL_FAILURE(start(0));
-  world_->reconfigurer().change(grow_to_three_sites);
-  ASSERT_TRUE(within(60s, [this] { return epoch() == 1 && world_->clients(0).epoch() == 1; }));
-  ASSERT_TRUE(acknowledges(0));
-  ASSERT_TRUE(orders(10));
-  world_->inject(CutSite{0, true});
-  rebuild_first_site(*world_, /*key_folders_have_chain=*/false);
-  const std::size_t answers = world_->clients(0).update_latencies().size();
-  world_->run_for(3s);
-  world_->heal();
-  const auto is_held = [this](ServerId id) {
-    const wire::StatusReply now = status(id);
-    return now.epoch() == 1 && now.quarantine().needs_readmission();
-  };
-  ASSERT_TRUE(within(30s, [&] { return std::ranges::all_of(members_of(0), is_held); }));
-  demand_silence(members_of(0));
-  world_->run_for(5s);
-  EXPECT_EQ(world_->clients(0).update_latencies().size(), answers);
-}
-
-// Restarts on intact disks need no quarantine, although a quorum of sites is missing.
-TEST_F(EpochRecovery, AStableCheckpointOutlivesTheRestartOfAllWhoHoldIt) {
-  make(cluster_around(kStruckSite, LocalProtocol::kSingle, WideProtocol::kPbft));
-  ASSERT_NO_FATAL_FAILURE(start());
-  Random random(1);
-  ASSERT_TRUE(lose_voter(*world_, draw_lost_voter(world_->config(), random).value(), 60s));
-  EXPECT_TRUE(orders(48));
+  strike<Crash>(everybody());
+  start_as_copies(everybody());
+  const Sequence in_snapshot = status({kStruckSite, 0}).sequence();
+  for (const ServerId id : everybody()) ask_for_snapshot(*world_, world_->machine(id));
+  EXPECT_TRUE(stays_stopped(everybody()));
+  EXPECT_GT(status({kStruckSite, 0}).sequence(), in_snapshot);
+  EXPECT_TRUE(ask_for_readmission(everybody(), wire::QUARANTINE_RESTORED));
 }
 
 }  // namespace

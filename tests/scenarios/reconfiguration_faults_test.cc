@@ -100,7 +100,9 @@ TEST_F(ChangeMeetsFault, AServerThatWasReadmittedInALaterViewVotesInTheFirstView
   ASSERT_TRUE(serves(0));
   world_->inject(Restart{{0, 0}});
   ASSERT_FALSE(world_->machine({0, 0}).server().voting());
-  ASSERT_TRUE(within(60s, [this] { return world_->machine({0, 0}).server().voting(); }));
+  ASSERT_TRUE(within(60s, [this] {
+    return world_->machine({0, 0}).running() && world_->machine({0, 0}).server().voting();
+  }));
   ASSERT_GT(status({0, 0}).local_view(), 0U);
   // The next epoch returns to the last leader, so server 0 has to lead again.
   for (const ServerIndex leader : {1U, 2U}) {

@@ -1,6 +1,7 @@
 // Changes of the configuration against forged links and answers, stolen keys, and operators who do
 // not follow the rules.
 #include "common/rules_field.h"
+#include "protocol/epochs/tickets.h"
 #include "reconfiguration.h"
 #include "service/request/kv.pb.h"
 #include "wire/sessions.h"
@@ -302,8 +303,9 @@ TEST_F(ChangeMeetsForgery, AJoiningServerThatFloodsADonorAndFeignsReadinessIsOne
   wire::AllReady ready = progress(change).ready;
   wire::KeySignature& feigned = *ready.add_signatures();
   feigned.set_key(joining);
-  feigned.set_signature(newest_key_->sign(
-      wire::ready_statement(world_->chain().cluster_id(), change.change(), ready.state())));
+  const wire::Ticket& ticket = *ready.add_tickets() = epochs::make_ticket(joining, 1, 1);
+  feigned.set_signature(newest_key_->sign(wire::ready_statement(
+      world_->chain().cluster_id(), change.change(), ready.state(), nullptr, &ticket)));
   ASSERT_EQ(finish(ready), "");
   ASSERT_TRUE(enters(1));
   EXPECT_TRUE(serves(0));

@@ -136,36 +136,6 @@ TEST_F(Reconfiguration, ServersOfOneSiteStartAlikeFromDifferentStates) {
   EXPECT_TRUE(serves(2));
 }
 
-TEST_F(Reconfiguration, AServerThatEntersAnEpochAgainFromABackupKnowsIt) {
-  make(test_cluster(1, 3, LocalProtocol::kPaxos));
-  start();
-  world_->inject(Backup{{0, 1}});
-  ASSERT_TRUE(changes(adding_client("later")));
-  ASSERT_TRUE(serves(0));
-  world_->inject(Crash{{0, 2}});
-  world_->inject(Rollback{{0, 1}});
-  world_->inject(Restart{{0, 1}});
-  world_->run_for(10s);
-  EXPECT_EQ(world_->machine({0, 1}).epoch(), 1U);
-  EXPECT_FALSE(world_->machine({0, 1}).server().voting());
-}
-
-TEST_F(Reconfiguration, ASiteThatIsRestoredAcrossAChangeLearnsBeforeItVotes) {
-  make(test_cluster(3, 4));
-  start();
-  strike<Backup>(1);
-  ASSERT_TRUE(changes(adding_client("later")));
-  ASSERT_TRUE(serves(1));
-  world_->disk_faults().lose_site(1, DiskFaults::Disks::kBackups);
-  const auto is = [this](wire::SiteSilence silence) {
-    Machine& machine = world_->machine({1, 3});
-    return machine.running() && machine.epoch() == 1 &&
-           machine.server().status().site_silence() == silence;
-  };
-  EXPECT_TRUE(within(60s, [&] { return is(wire::SITE_LEARNS); }));
-  EXPECT_TRUE(within(60s, [&] { return is(wire::SITE_VOTES); }));
-}
-
 TEST_F(Reconfiguration, TheFinalStateOutlivesTheDiskOfTheFirstServerThatHadIt) {
   make(test_cluster(1, 3, LocalProtocol::kPaxos));
   start();

@@ -140,7 +140,8 @@ class ReturningSiteCase : public testing::Test {
       add("backlog from", now.backlog().executed());
       add("backlog to", now.backlog().followed());
       add("fetched bytes", now.transfer().fetched_bytes());
-      add("free from", now.quarantine().free_from());
+      for (const SiteId site : now.wait().sites()) out += " awaits site " + std::to_string(site);
+      for (const auto peer : now.wait().servers()) out += " awaits peer " + std::to_string(peer);
       for (const wire::Counter& counter : now.counters()) {
         const bool is_relevant = counter.name().starts_with("machine.wide state") ||
                                  counter.name().starts_with("machine.backlog");

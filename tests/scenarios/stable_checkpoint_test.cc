@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "service/request/kv.pb.h"
+#include "sim/faults/lost_site.h"
 #include "sim/faults/lost_voter.h"
 #include "sim/testing/world_case.h"
 
@@ -62,6 +63,8 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST_P(StableCheckpointOf, OutlivesTheRestartOfAllWhoHoldIt) {
   begin(GetParam().config);
+  // Under the Steward protocol, two sites restart as a whole, and the third is down.
+  const Readmitter declares_gone(*world_);
   Random random(1);
   ASSERT_TRUE(lose_voter(*world_, draw_lost_voter(config_, random).value(), 60s));
   EXPECT_TRUE(orders(3 * kBetween));
@@ -177,6 +180,8 @@ TEST_P(StableCheckpointAfterMerge, ReachesTheServerThatTheSiteNeeds) {
   world_->run_for(100ms);  // The installed state becomes durable.
   restart({{2, 0}});
   strike<Restart>({{2, 2}});
+  world_->run_for(100ms);
+  world_->inject(DeclareGone{2, 1});
   EXPECT_TRUE(soon([&] { return status({2, 2}).local_stable() > stable; }));
 }
 

@@ -346,6 +346,7 @@ class OneKnowsBetter : public Stalls, public testing::WithParamInterface<ServerI
     world_->run_for(GetParam() * 1ms);
     world_->inject(*ended(one));
     const Duration limit = world_->now() + 120s;
+    world_->run_for(1s);  // It is down for a moment when it leaves its quarantine.
     while (!server(kForgetful).voting() && world_->now() < limit) world_->run_for(10ms);
     ASSERT_TRUE(server(kForgetful).voting());
     world_->run_for(5s);

@@ -42,11 +42,13 @@ class Steward : public WorldCase {
   bool finds_out_and_votes(ServerId id) {
     const Duration end = world_->now() + 60s;
     bool forgot = false;
-    while ((!forgot || !server(id).voting()) && world_->now() < end) {
+    const auto votes = [&] { return world_->machine(id).running() && server(id).voting(); };
+    while ((!forgot || !votes()) && world_->now() < end) {
       world_->run_for(1ms);
+      if (!world_->machine(id).running()) continue;  // It leaves its quarantine.
       forgot = forgot || status(id).silent().find("forgotten") != std::string::npos;
     }
-    return forgot && server(id).voting();
+    return forgot && votes();
   }
   void finish() {
     world_->stop_clients();

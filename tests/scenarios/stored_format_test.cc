@@ -11,6 +11,7 @@
 
 #include "protocol/agreement/reader.h"
 #include "server/ordering/testing/introduced_site.h"
+#include "server/replica/epoch/store_admission.h"
 #include "server/step/store_layout.h"
 #include "service/store/kv_store.h"
 #include "sim/testing/clusters.h"
@@ -39,11 +40,18 @@ class StoredFormat : public ::testing::TestWithParam<Kind> {
   static std::string file() { return std::string(STORES) + "/" + GetParam().name + ".store"; }
 
   // A server that has begun with what the store holds.
-  std::unique_ptr<replica::Server> begin(const storage::Store& store) const {
+  std::unique_ptr<replica::Server> begin(storage::Store& store) const {
     const auto keys = make_keys(config_, Crypto::kIdeal, 1, 0, GetParam().rules).value();
-    auto server = replica::Server::open({config_, kServer, keys.directory, keys.shares.at(kServer),
-                                         std::make_unique<kv::KvStore>(kv::HashKey{}), 1},
-                                        store);
+    replica::Server::Options options{config_,
+                                     kServer,
+                                     keys.directory,
+                                     keys.shares.at(kServer),
+                                     std::make_unique<kv::KvStore>(kv::HashKey{}),
+                                     1};
+    options.memory = std::make_shared<replica::ProcessMemory>();
+    EXPECT_TRUE(replica::prepare_store(store, keys.first_epoch(config_),
+                                       keys.servers.at(kServer)->public_key(), 1, *options.memory));
+    auto server = replica::Server::open(std::move(options), store);
     EXPECT_TRUE(server.ok()) << server.error().message;
     if (!server) return nullptr;
     (void)(*server)->start();
@@ -99,7 +107,7 @@ class StoredFormat : public ::testing::TestWithParam<Kind> {
 
 TEST_P(StoredFormat, IsRead) {
   if (std::getenv("STEWARD_KEEP_STORES") != nullptr && !std::ifstream(file())) keep();
-  const Kept kept = read();
+  Kept kept = read();
   ASSERT_GT(kept.executed, 16U) << file();
   const auto server = begin(kept.store);
   ASSERT_NE(server, nullptr);
@@ -116,7 +124,7 @@ TEST_P(StoredFormat, HoldsAnIntactMemory) {
   for (const std::uint64_t unheard : {0U, 1U}) {
     ordering::Site site(4, 1, true, GetParam().wide == WideProtocol::kSteward);
     for (const ServerIndex other : site.all_but(self)) {
-      ordering::Readmission::Stored disk{wire::OwnLife(), {}, {}, false};
+      ordering::Readmission::Stored disk{wire::OwnLife(), {}, {}};
       ASSERT_TRUE(stored->lives.contains(other));
       *disk.own->mutable_life() = stored->lives.at(other);
       disk.peers[self] = stored->own_life->life();
@@ -125,7 +133,7 @@ TEST_P(StoredFormat, HoldsAnIntactMemory) {
       site.start(other);
     }
     site.run();
-    site.put_disk(self, {stored->own_life, stored->lives, stored->said, false});
+    site.put_disk(self, {stored->own_life, stored->lives, stored->said});
     site.cut = {{self, 0}, {self, 1}, {self, 3}};
     for (int starts = 0; starts < 3; ++starts) site.start(self);
     site.run();

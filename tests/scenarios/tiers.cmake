@@ -9,7 +9,6 @@ set(ci_scenarios
   AheadAlone.WhatItCommittedIsNotReplacedByAClaimOfAnotherKind
   AheadAlone.WhatItCommittedIsNotReplacedByAClaimWithoutProofs
   Amnesia.ABackupFromBeforeAReadmissionIsOldToo
-  Amnesia.ACopyIsNoMajorityWithOneThatWasAway
   Amnesia.ADiskOfTheFirstVersionIsToldFromAnOldCopyOfIt
   Amnesia.ANewSiteComesUpThoughADiskIsLostAtOnce
   Amnesia.AServerWithAnOldBackupOfAPaxosSiteKnowsIt
@@ -38,20 +37,14 @@ set(ci_scenarios
   Compositions/Bulk.SmallUpdatesOvertakeThoseThatWait/FlatPbft
   Compositions/Bulk.SoDoManyOfAnotherSite/Steward
   Compositions/Bulk.TheLargestUpdateCrossesEachLinkOnce/PaxosOverPbft
-  Compositions/ComposedStartWait.ARollingRestartWithTheDeclarationDoesNotOutlastTheWait/PaxosOverPaxos
-  Compositions/ComposedStartWait.ASiteRestoredFromBelowVersion2WaitsInARaisedCluster/PaxosOverPaxos
-  Compositions/ComposedStartWait.StrictRecoveryCoversABackupFromBelowVersion2/PaxosOverPaxos
   Compositions/Fork.ASiteThatDiffersFromAQuorumStopsUntilItIsEmptiedAndTheOthersRaiseAnAlarm/PaxosOverPbft
   Compositions/GreedyKey.AtMostQuadruplesTheMedianOfAnotherAndIsServedItself/Steward
   Compositions/IdleSpace.ReturnsAtAllSitesThoughTheLeaderSiteHasRestarted/FlatPbft
   Compositions/Move.FromOlderRulesEndsAlikeForThoseThatRestartOrTakeTheStateOnItsWay/Accountable
   Compositions/RepairInSite.TakesANewerCheckpointWhenTheOthersHaveMovedOn/PaxosOverPaxos
-  Compositions/StartWait.ARestoredSiteWaitsForTheSiteThatKnowsBetter/PaxosOverPbft
-  Compositions/StartWait.AnEmptyLeaderSiteWaitsForTheSiteThatKnowsBetter/PaxosOverPbft
   CrashOnly/StableCheckpointAfterMerge.*
   CrossSiteAnswers/AfterFailover.ACrashedServerInEachSiteCostsNothing/1
   Determinism.OtherSeedsGiveOtherTraces
-  Disks/AllNodesLost.TheSiteRecoversFromTheOthers/0
   DrawnRot.DamagesRecordsAndMakesServersAbandonSteps
   Evidence.ASlanderConvincesNobody
   FastLinks.NoUpdateIsDroppedWhileItWaitsForAProposal
@@ -60,7 +53,6 @@ set(ci_scenarios
   Faults.ServersThatDoNotLeadMayStop
   ForkedHistory.AConfirmationFromBeforeTheForkDoesNotCount
   ForkedHistory.ASiteThatMeetsOnlyOneOfTheOthersDoesNotTakeItsState
-  ForkedHistory.AfterAnUndeclaredRestoreStopsTheSiteThatKeptTheWrites
   IdleAmnesia.ALeaderThatDoesNotBringTheSiteOnIsReplaced
   IdleAmnesia.AServerOfAPbftSiteIsReadmitted
   IdleAmnesia.TheLeaderIsReadmitted
@@ -102,11 +94,9 @@ set(ci_scenarios
   Packs.AndReadsOfAFewStayRightWhenAServerBeginsToLieOrCrashes
   Partitions.AMinorityOfSitesWritesNothingAndIsReadFrom
   Quarantine/CopiesOfDifferentMoments.*
-  Quarantine/FirstStart.*
   Quarantine/ManyLostDisks.*
   Quarantine/ReadmittedSite.*
   Reconfiguration.ASiteSignsWithItsRenewedSharesInTheNextEpoch
-  Reconfiguration.ASiteThatIsRestoredAcrossAChangeLearnsBeforeItVotes
   Reconfiguration.GrowsChangesItsProtocolsAndShrinks
   RedTeam.FourthForgedConstraintsWhileLeaderSitesChange
   RedTeam.SecondATwoFacedRepresentativeOfTheLeaderSiteWithItsHelpers
@@ -215,9 +205,6 @@ set(soak_scenarios
   Compositions/Bulk.SoDoManyOfAnotherSite/FlatPbft
   Compositions/Bulk.SoDoManyOfAnotherSite/PaxosOverPbft
   Compositions/Bulk.WhatItsClientLeavesNoRoomForBehindTheWindowCostsNoLeader/*
-  Compositions/ComposedStartWait.ARollingRestartWithTheDeclarationDoesNotOutlastTheWait/PaxosOverPbft
-  Compositions/ComposedStartWait.ASiteRestoredFromBelowVersion2WaitsInARaisedCluster/PaxosOverPbft
-  Compositions/ComposedStartWait.StrictRecoveryCoversABackupFromBelowVersion2/PaxosOverPbft
   Compositions/Fork.ASiteThatDiffersFromAQuorumStopsUntilItIsEmptiedAndTheOthersRaiseAnAlarm/PbftOverPaxos
   Compositions/GreedyKey.AtMostQuadruplesTheMedianOfAnotherAndIsServedItself/PaxosOverPbft
   Compositions/IdleSpace.*/PaxosOverPaxos
@@ -231,17 +218,10 @@ set(soak_scenarios
   Compositions/RepairInSite.*/PaxosOverPbft
   Compositions/RepairInSite.*/Steward
   Compositions/RepairInSite.OfAllButOneServerUnderLoadCostsNoVote/PaxosOverPaxos
-  Compositions/SiteAmnesia.AnEmptyLeaderSiteOfAnIdleClusterCountsAgain/PbftOverPbft
-  Compositions/SiteAmnesia.OldCopiesCountAgainAsOftenAsTheyArePutBack/PbftOverPbft
-  Compositions/StartWait.AnEmptyLeaderSiteWaitsForTheSiteThatKnowsBetter/Steward
-  Compositions/StartWait.AnEmptySiteOfARaisedClusterWaits/PaxosOverPbft
-  Compositions/StartWait.AnEmptySiteOfARaisedClusterWaits/Steward
-  Compositions/StartWait.StrictRecoveryNeedsNoDeclaration/PaxosOverPbft
   CrashOnly/StableCheckpointAfterMerge.ReachesTheServerThatTheSiteNeeds/Paxos
   CrossSiteAnswers/AfterFailover.ACrashedServerInEachSiteCostsNothing/0
   Determinism.ASeedGivesOneTrace
   Determinism.RealSignaturesPassTheSameChecks
-  Disks/AllNodesLost.TheSiteRecoversFromTheOthers/1
   Evidence.AServerThatWasDownHearsOfItLater
   FastLinks.CarryMoreThanTheBaseWindowInARoundTrip
   FastLinks.NoUpdateIsDroppedAfterAChangeOfTheLocalLeader
@@ -259,8 +239,6 @@ set(soak_scenarios
   Load.AnUpdateOf200BytesCostsAtMost400BytesOnEachLink
   Load.MemoryStaysBounded
   LostShare.RenewalsDoNotMakeASiteDependOnAFaultyServer
-  LostSite.DoesNotGoOnWithAnotherThatMissedWhatItForgot
-  LostSite.SignsWithSharesThatWereRenewedAndRenewsThemAgain
   LostVoter/StableCheckpointOf.OutlivesTheRestartOfAllWhoHoldIt/PbftOverPbft
   Merges.InSpiteOfCrashesOfTheWholeSite
   Merges.InSpiteOfLyingSources
@@ -306,7 +284,6 @@ set(soak_scenarios
   PostponedBatches.KeepTheWindowOpenUnderTheStewardProtocol
   Partitions.ALeaderSiteThatComesAndGoes
   Partitions.LinksThatCarryNextToNothingHoldLittleAndRecover
-  QuarantineEnd.AServerThatTooFewPeersRememberVotesInTheNextEpoch
   Reconfiguration.ASiteThatWasCutOffFetchesACheckpointOfTheNewestEpoch
   RedTeam.FifthPartitionsJustWhenViewsChange
   RedTeam.SixthEverythingAtOnceAndBadClients
@@ -315,8 +292,6 @@ set(soak_scenarios
   Refresh.CrashesDuringRenewalsLeaveUsableShares
   Refresh.SharesAreRenewedAtIntervalsUnderLoad
   RepairSources.MendADraftThatIsDamagedBeforeItIsInstalled
-  Seeds/SiteAmnesiaSeeds.EachSiteInTurnUnderFaults/10
-  Seeds/SiteAmnesiaSeeds.EachSiteInTurnUnderFaults/6
   Settings/PaceOfFullWindow.DoesNotBlameTheLeaderSite/Unoptimised
   Sites/CrossSiteAnswers.ComeQuicklyOnceTheClientAvoidsASiteThatDropsItsUpdates/Pbft
   SitesOfTen.TolerateFiveThatDivideTheLeaderSite

@@ -56,7 +56,8 @@ class Transfer : public testing::Test {
   }
 
   bool level() {
-    return world_->machine(kAway).server().executed() + 16 > world_->checker().agreed() &&
+    return world_->machine(kAway).running() &&
+           world_->machine(kAway).server().executed() + 16 > world_->checker().agreed() &&
            transfer().sequence() == 0;
   }
 

@@ -158,7 +158,8 @@ TEST_F(TrustedRecovery, ANodeReturnsFromAnEmptyDiskAndFromAnOldOne) {
   order_more(4 * kWideInterval);
   const auto expect_return = [this](ServerId node) {
     world_->inject(Restart{node});
-    EXPECT_TRUE(wait(30s, [&] { return server(node).voting(); })) << where_they_are();
+    const auto votes = [&] { return world_->machine(node).running() && server(node).voting(); };
+    EXPECT_TRUE(wait(30s, votes)) << where_they_are();
   };
   world_->inject(Wipe{{0, 0}});
   expect_return({0, 0});
@@ -170,33 +171,13 @@ TEST_F(TrustedRecovery, ANodeReturnsFromAnEmptyDiskAndFromAnOldOne) {
   finish();
 }
 
-class AllNodesLost : public TrustedRecovery,
-                     public ::testing::WithParamInterface<DiskFaults::Disks> {
- protected:
-  void lose_nodes(SiteId site) {
-    order_more(2 * kWideInterval);
-    world_->inject(BackUpSite{site});
-    order_more(6 * kWideInterval + 3);
-    world_->disk_faults().lose_site(site, GetParam(), false);
-  }
-};
-INSTANTIATE_TEST_SUITE_P(Disks, AllNodesLost,
-                         ::testing::Values(DiskFaults::Disks::kEmpty,
-                                           DiskFaults::Disks::kDeclaredBackups));
-
-TEST_P(AllNodesLost, TheSiteRecoversFromTheOthers) {
-  make(trusted(3), 2);
-  lose_nodes(2);
-  expect_answers(2, 120s);
-  ASSERT_TRUE(wait(60s, [this] { return status({2, 0}).site_silence() == wire::SITE_VOTES; }));
-  world_->inject(CutSite{1, true});  // The site is needed now.
-  expect_answers(0, 60s);
-  finish();
-}
-
-TEST_P(AllNodesLost, ASiteAloneOrdersNothingMoreAndSaysWhy) {
+// The executors still hold the batches that the copies lack.
+TEST_F(TrustedRecovery, OldCopiesOfAllNodesOfTheOnlySiteOrderNothingMoreAndSayWhy) {
   make(trusted(1));
-  lose_nodes(0);
+  order_more(2 * kWideInterval);
+  world_->inject(BackUpSite{0});
+  order_more(6 * kWideInterval + 3);
+  world_->disk_faults().lose_site(0, DiskFaults::Disks::kBackups, false);
   world_->run_for(3s);
   const Sequence at_node = server({0, 0}).executed();
   const Sequence at_executor = server({0, 3}).executed();

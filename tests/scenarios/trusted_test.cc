@@ -131,6 +131,8 @@ TEST_F(TrustedSite, AllExecutorsGetTheBatchThatACrashedLeaderGaveToOne) {
   world_->network().lose({});
   world_->inject(Restart{{0, 1}});
   world_->inject(Restart{{0, 2}});
+  world_->run_for(1s);
+  world_->inject(DeclareGone{0, 0});
   expect_answers(0);
   for (ServerIndex one = 3; one < 6; ++one) EXPECT_GT(server({0, one}).executed(), *given);
   finish();

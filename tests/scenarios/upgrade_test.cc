@@ -40,11 +40,14 @@ class EachArchitecture : public UpgradedCluster,
 INSTANTIATE_TEST_SUITE_P(Upgrade, EachArchitecture,
                          testing::Values(WideProtocol::kPaxos, WideProtocol::kSteward));
 
-TEST_P(EachArchitecture, ASiteThatIsDownFollowsLater) {
+TEST_P(EachArchitecture, ASiteThatIsDownIsDeclaredGoneAndFollowsLater) {
   begin(test_cluster(3, 4, LocalProtocol::kPbft, GetParam()), kNewestRules - 1);
   ASSERT_TRUE(serves(2));
   strike<Crash>(2);
   world_->inject(Upgrade{});
+  world_->run_for(10s);
+  EXPECT_FALSE(world_->checker().rules().is(Rules::newest())) << "every site has restarted";
+  world_->inject(DeclareGone{2});
   ASSERT_TRUE(all_are_raised());
   EXPECT_TRUE(serves(1));
   EXPECT_FALSE(is_marked({2, 0}));
