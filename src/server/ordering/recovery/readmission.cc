@@ -83,9 +83,11 @@ void Readmission::start(Actions& actions) {
 }
 
 void Readmission::on_timer(Actions& actions) {
-  if (state_ == State::kAsking) waited_ += kAskAgain;
-  // Only peers that still vote can carry a recovery, so they are asked again in each round.
-  if (state_ == State::kAsking && !must_recover() && is_tired_of_waiting()) voters_.clear();
+  // Only the rounds count in which a quorum has voted, so all peers are asked in each.
+  if (state_ == State::kAsking && !must_recover()) {
+    if (voters_.size() >= options_.quorums.quorum()) waited_ += kAskAgain;
+    voters_.clear();
+  }
   const std::size_t before = actions.sends.size();
   heeded_.clear();
   ask_all(actions);
@@ -111,8 +113,7 @@ void Readmission::tell_bounds(Sequence awaited, Actions& actions) const {
 bool Readmission::answered(ServerIndex peer) const {
   if (state_ == State::kLearning) return answers_.contains(peer);
   if (must_recover()) return voters_.contains(peer);
-  const std::set<ServerIndex>& enough =
-      voting() ? confirmed_ : (is_tired_of_waiting() ? voters_ : admitted_);
+  const std::set<ServerIndex>& enough = voting() ? confirmed_ : voters_;
   return enough.contains(peer) && (!options_.by_reach || granters_.contains(peer));
 }
 
@@ -147,6 +148,8 @@ void Readmission::on_answer(ServerIndex from, const wire::HelloAnswer& answer,
   if (state_ == State::kLearning) return learn_from(from, answer, standing, actions);
   confirmed_.insert(from);
   if (!answer.learns()) admitted_.insert(from);
+  // That peer confirms when it has recovered, and the site should not lack two votes.
+  if (answer.learns()) waited_ = Duration(0);
   voters_.erase(from);
   if (answer.votes() && !answer.learns()) voters_.insert(from);
   if (reach_in(answer.known()).covers(asked())) granters_.insert(from);
