@@ -245,5 +245,80 @@ TEST(StateLoss, TwoLevelsOfTheComposableArchitecture) {
                {kRecovers, kCopyIsRefused, kContradicted, kNeedsReadmission});
 }
 
+TEST(DeepStateLoss, PaxosInTwoViews) {
+  expect_holds({.sites = {kPaxos}, .faults = 2, .views = 2, .is_coarse = true}, {kCopyIsRefused});
+}
+
+TEST(DeepStateLoss, ThreeFaults) {
+  for (const Quorums site : {kPaxos, kPbft}) {
+    expect_holds({.sites = {site}, .losses = {kWipe, kCopy}, .faults = 3, .is_coarse = true},
+                 {kRecovers, kCopyIsConfirmed, kCopyIsRefused});
+  }
+}
+
+TEST(DeepStateLoss, PaxosOfFiveWithADeadServer) {
+  expect_holds({.sites = {kPaxosOfFive}, .dead = only(4), .faults = 2, .is_coarse = true},
+               {kRecovers, kNeedsGone});
+}
+
+TEST(DeepStateLoss, PbftWithAByzantineServer) {
+  expect_holds({.sites = {kPbft}, .byzantine = only(3), .faults = 2, .views = 2, .is_coarse = true},
+               {kRecovers});
+}
+
+TEST(DeepStateLoss, TwoFoundingsWithAByzantineServer) {
+  Bounds bounds = founding(only(0) | only(1), 2);
+  bounds.sites = {kPbft};
+  bounds.byzantine = only(3);
+  expect_holds(bounds, {kRecovers});
+}
+
+TEST(DeepStateLoss, TwoFaultsAcrossALink) {
+  Bounds bounds = copy_across_link();
+  bounds.victims = only(0) | only(1);
+  bounds.losses = {kWipe, kCopy};
+  bounds.faults = 2;
+  expect_holds(bounds, {kRecovers, kCopyIsRefused, kLinkAdmits, kNeedsGone});
+}
+
+// The servers that are still in the old epoch are a quorum, and let a wiped one recover there. The
+// Steward protocol needs fewer states, and a store's admission does not depend on the protocols.
+TEST(DeepStateLoss, AServerIsReplacedInASiteThatMissesTheEnd) {
+  expect_holds({.sites = {kSingle, kSingle, kPaxos},
+                .is_steward = true,
+                .victims = only(2),
+                .losses = {kWipe},
+                .epochs = 2,
+                .replaces_member = true,
+                .is_coarse = true},
+               {kRecovers, kLinkAdmits, kNeedsGone});
+}
+
+TEST(DeepStateLoss, SitesInTwoViews) {
+  for (const bool is_steward : {false, true}) {
+    Bounds bounds = three_sites(is_steward, 3);
+    bounds.losses = {kNone, kWipe, kCopy};
+    bounds.views = 2;
+    expect_holds(bounds, {kNeedsGone, kNeedsReadmission});
+  }
+}
+
+TEST(DeepStateLoss, SitesAcrossTwoLinks) {
+  Bounds bounds = three_sites(/*is_steward=*/true, 1);
+  bounds.epochs = 3;
+  expect_holds(bounds, {kLinkAdmits, kNeedsGone, kNeedsReadmission});
+}
+
+TEST(DeepStateLoss, TwoLevelsOfTheStewardProtocol) {
+  Bounds bounds = two_levels(/*is_steward=*/true);
+  bounds.losses = {kNone, kWipe, kCopy};
+  bounds.faults = 2;
+  expect_holds(bounds, {kRecovers, kNeedsGone, kNeedsReadmission});
+}
+
+TEST(DeepStateLoss, TwoLevelsOfTheComposableArchitecture) {
+  expect_holds(two_levels(/*is_steward=*/false), {kRecovers, kContradicted, kNeedsReadmission});
+}
+
 }  // namespace
 }  // namespace steward::schedules::state_loss
