@@ -213,7 +213,12 @@ class Cluster final : public System {
       if (epoch.batch < bounds().batches) offer(kOrderBatch, quorum);
       if (epoch.view + 1U < bounds().views) offer(kChangeView, quorum);
       if (world.newest + 1U == bounds().epochs) continue;
-      offer(kEndEpoch, quorum, quorum);
+      // A joining server is ready, and so listed, unless its whole site can be absent.
+      auto listed = quorum;
+      if (deployment().sites() == 1) {
+        listed |= static_cast<Set>(moves_.correct() & ~deployment().of_epoch(0));
+      }
+      offer(kEndEpoch, quorum, listed);
       offer(kEndEpoch, quorum, moves_.correct());
     }
   }

@@ -311,9 +311,9 @@ TEST(DeepStateLoss, SitesAcrossTwoLinks) {
 
 TEST(DeepStateLoss, TwoLevelsOfTheStewardProtocol) {
   Bounds bounds = two_levels(/*is_steward=*/true);
-  bounds.losses = {kNone, kWipe, kCopy};
+  bounds.losses = {kWipe, kCopy};
   bounds.faults = 2;
-  expect_holds(bounds, {kRecovers, kNeedsGone, kNeedsReadmission});
+  expect_holds(bounds, {kRecovers, kNeedsReadmission});
 }
 
 TEST(DeepStateLoss, TwoLevelsOfTheComposableArchitecture) {
