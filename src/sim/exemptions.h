@@ -55,9 +55,9 @@ inline bool cluster_tolerates_site_loss(const ClusterConfig& config, std::size_t
 
 // Bounds f and F: if one server loses its key share while another still recovers, their site cannot
 // sign and counts among the F. The Steward protocol needs a majority of sites to recover the share,
-// so this loss waits for the other server if the run has lost any site.
+// so this loss waits for the other server unless the cluster has a site to spare.
 inline bool share_loss_waits_for_site(const ClusterConfig& config, bool is_any_lost) {
-  return config.wide == WideProtocol::kSteward && is_any_lost;
+  return config.wide == WideProtocol::kSteward && (is_any_lost || config.site_faults == 0);
 }
 
 // Bound F: what a site takes from its links and acknowledges is not checked between the loss of its

@@ -92,6 +92,13 @@ void SlowFounding::tick() {
       tickets_.size() == voters.size() && world_.now() >= changed_at_ + kTimeForTickets;
   for (const epochs::Member& voter : voters) {
     const Disk::Image& store = world_.cluster().host(voter.key).disk().image();
+    const wire::Founding stored = founding_in(store);
+    if (replaced_.contains(voter.key) && !stored.signatures().empty() &&
+        epochs::admits(stored.tickets(), tickets_[voter.key])) {
+      replaced_.erase(voter.key);
+      world_.checker().violation("founding: a second one has admitted the wiped store of server " +
+                                 to_string(voter.id));
+    }
     const bool is_wiped = !is_held_up_ && quarantine_in(store) == wire::QUARANTINE_EMPTY;
     if (tickets_.contains(voter.key) && !is_wiped) continue;
     wire::Founding list;
@@ -118,7 +125,8 @@ void SlowFounding::hear(const Bytes& voter, const wire::FoundingReply& reply) {
   if (is_first || is_held_up_ || world_.cluster().host(voter).is_corrupt()) return;
   if (known->second.token() == reply.ticket().token()) {
     if (!reply.signature().empty()) signatures_[voter] = reply.signature();
-  } else if (exemptions::second_founding_may_list(replaced_.size() + 1, tickets_.size())) {
+  } else if (reply.is_unused() &&
+             exemptions::second_founding_may_list(replaced_.size() + 1, tickets_.size())) {
     known->second = reply.ticket();
     replaced_.insert(voter);
     signatures_.clear();
