@@ -8,8 +8,7 @@ namespace steward::wire {
 // Empty where it votes.
 inline const char* to_string(SiteSilence silence) {
   if (silence == SITE_ASKS) return "has started, and asks the other sites whether they know better";
-  if (silence == SITE_LEARNS)
-    return "has forgotten what it promised, and learns from a quorum of the other sites";
+  if (silence == SITE_LEARNS) return "lacks votes that other sites have seen";
   return "";
 }
 

@@ -112,14 +112,19 @@ std::uint64_t reached(const ClusterConfig& config, const Statuses& statuses, con
 }
 
 wire::SiteSilence site_silence(const ClusterConfig& config, const Statuses& statuses, SiteId site) {
-  for (const wire::SiteSilence silence : {wire::SITE_LEARNS, wire::SITE_ASKS}) {
-    const auto says = [&](const auto& one) {
-      return one.first.site == site && !is_executor(config, one.first) &&
-             one.second.site_silence() == silence;
-    };
-    const auto servers = std::count_if(statuses.begin(), statuses.end(), says);
-    if (servers >= config.sites[site].quorums().one_correct()) return silence;
+  std::uint32_t silent = 0;
+  std::uint32_t contradicted = 0;
+  for (const auto& [id, status] : statuses) {
+    if (id.site != site || is_executor(config, id)) continue;
+    if (status.site_silence() != wire::SITE_VOTES) ++silent;
+    if (status.site_silence() == wire::SITE_LEARNS) ++contradicted;
   }
+  // Under the Steward protocol, other sites also contradict a server that only lags.
+  const Quorums servers = config.sites[site].quorums();
+  const bool may_lag = config.wide == WideProtocol::kSteward;
+  if (contradicted >= (may_lag ? servers.quorum() : servers.one_correct()))
+    return wire::SITE_LEARNS;
+  if (silent >= servers.one_correct()) return wire::SITE_ASKS;
   return wire::SITE_VOTES;
 }
 

@@ -486,38 +486,44 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   const Problems restore = find_restore(config, holders);
   const Problems catch_ups = find_catch_ups(config, statuses, health.catching_up);
   const Readmissions readmissions = find_readmissions(epoch, statuses, reach);
-  health.to_readmit = readmissions.sites;
+  // A change would discard the writes of one side of a fork, so no line advises one. Under
+  // wide-area PBFT, a single Byzantine site can claim a fork.
+  const Problems forks = find_forks(config, voters);
+  const bool has_forked =
+      config.quorums().byzantine ? has_stopped_site(config, voters) : !forks.empty();
+  if (!has_forked) health.to_readmit = readmissions.sites;
   health.healthy =
       orders && unanswered.empty() && restore.empty() && check_upgraded(epoch, statuses).ok();
   for (const auto& [id, time] : missing_voters(config, statuses)) health.missing_votes.insert(id);
-  for (auto&& more : {find_stuck(epoch, statuses),
-                      find_stuck_work(epoch, statuses),
-                      find_missing_votes(epoch, statuses),
-                      standstill.problems,
-                      unanswered,
-                      reach.problems(epoch),
-                      judge_sites(epoch, statuses, reach),
-                      find_other_epochs(epoch, statuses),
-                      find_unfinished_upgrade(epoch, statuses),
-                      find_twins(epoch, statuses),
-                      find_refused_clients(epoch, statuses),
-                      find_different(epoch, statuses),
-                      find_diverged(epoch, holders, health.diverged),
-                      find_accused(epoch, voters, health.faulty),
-                      find_ignored(epoch, voters),
-                      find_accused_sites(config, voters, health.faulty_sites),
-                      find_shareless(epoch, voters),
-                      find_paused_renewals(config, voters),
-                      find_dealt_apart(epoch, voters),
-                      find_silent(epoch, statuses),
-                      find_damaged(epoch, holders),
-                      find_store_losses(epoch, statuses),
-                      find_stalled_transfers(epoch, statuses),
-                      readmissions.is_stopped ? Problems() : find_waiting(epoch, voters),
-                      find_forks(config, voters),
-                      restore,
-                      catch_ups,
-                      readmissions.problems}) {
+  for (auto&& more :
+       {find_stuck(epoch, statuses),
+        find_stuck_work(epoch, statuses),
+        find_missing_votes(epoch, statuses),
+        standstill.problems,
+        unanswered,
+        reach.problems(epoch),
+        judge_sites(epoch, statuses, reach),
+        find_other_epochs(epoch, statuses),
+        find_unfinished_upgrade(epoch, statuses),
+        find_twins(epoch, statuses),
+        find_refused_clients(epoch, statuses),
+        find_different(epoch, statuses),
+        has_forked ? Problems() : find_diverged(epoch, holders, health.diverged),
+        find_accused(epoch, voters, health.faulty),
+        find_ignored(epoch, voters),
+        find_accused_sites(config, voters, health.faulty_sites),
+        find_shareless(epoch, voters),
+        find_paused_renewals(config, voters),
+        find_dealt_apart(epoch, voters),
+        find_silent(epoch, statuses),
+        find_damaged(epoch, holders),
+        find_store_losses(epoch, statuses),
+        find_stalled_transfers(epoch, statuses),
+        readmissions.is_stopped ? Problems() : find_waiting(epoch, voters),
+        forks,
+        restore,
+        catch_ups,
+        has_forked && !readmissions.is_stopped ? Problems() : readmissions.problems}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!orders) {
@@ -527,9 +533,11 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
             : "It cannot order updates now; reads go on where enough servers of a site live.";
     return health;
   }
-  if (has_stopped_site(config, voters)) {
+  if (has_forked) {
     health.healthy = false;
-    health.can_lose = "The clients of a site get no answers, and writes may be lost.";
+    health.can_lose = has_stopped_site(config, voters)
+                          ? "The clients of a site get no answers, and writes may be lost."
+                          : "Its sites hold different states, so writes may be lost.";
     return health;
   }
   health.can_lose = describe_spare(config, statuses, reach.able_sites(), health);

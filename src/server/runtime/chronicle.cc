@@ -113,6 +113,10 @@ std::string Chronicle::wait(const wire::StatusReply& status, Duration not_voting
     return kNoWait;
   }
   if (not_voting < patience_with_waits(config_)) return "";
+  if (status.site_silence() == wire::SITE_LEARNS && config_.wide == WideProtocol::kSteward) {
+    return "other sites have seen votes that this disk lacks, so either this server has lagged or "
+           "its site runs on older copies: follow `steward status`";
+  }
   if (status.site_silence() == wire::SITE_LEARNS) {
     return "this site runs on older copies of its disks: " +
            advise_on_lost_site(config_, status.site());
