@@ -91,6 +91,16 @@ TEST(Health, ASiteWithoutItsLeaderFindsAnother) {
   EXPECT_NE(health.can_lose.find("1 whole site"), std::string::npos);
 }
 
+TEST(Health, TwoContradictedServersOfTheStewardProtocolMayOnlyLag) {
+  ClusterConfig config = cluster();
+  config.wide = WideProtocol::kSteward;
+  Statuses statuses = all_well(config);
+  for (ServerIndex i = 0; i < 2; ++i) statuses.at({1, i}).set_site_silence(wire::SITE_LEARNS);
+  EXPECT_EQ(site_silence(config, statuses, 1), wire::SITE_ASKS);
+  statuses.at({1, 2}).set_site_silence(wire::SITE_LEARNS);
+  EXPECT_EQ(site_silence(config, statuses, 1), wire::SITE_LEARNS);
+}
+
 TEST(Health, ASiteThatHasForgottenIsALostOne) {
   Statuses statuses = all_well(cluster());
   statuses.at({1, 0}).set_site_silence(wire::SITE_LEARNS);

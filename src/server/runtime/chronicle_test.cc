@@ -132,12 +132,15 @@ TEST(Chronicle, AdvisesAStatementOnlyAfterAWhileAndWhereItEndsTheWait) {
   EXPECT_FALSE(logs(config, status, 60s, "steward gone"));
 }
 
-TEST(Chronicle, NamesTheCommandForAContradictedSiteOfTheStewardProtocol) {
+TEST(Chronicle, NamesTheCommandForAContradictedSiteUnlessTheServerMayOnlyLag) {
   wire::StatusReply status;
   status.set_site_silence(wire::SITE_LEARNS);
   status.mutable_wait()->add_sites(2);
   EXPECT_TRUE(logs(three_paxos_sites(), status, 60s, "`steward cluster readmit --site here`"));
   EXPECT_FALSE(logs(three_paxos_sites(), status, 60s, "steward gone"));
+  ClusterConfig integrated = three_paxos_sites();
+  integrated.wide = WideProtocol::kSteward;
+  EXPECT_TRUE(logs(integrated, status, 60s, "either this server has lagged"));
 }
 
 TEST(Chronicle, TellsEachPhaseOfACatchUp) {
