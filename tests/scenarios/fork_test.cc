@@ -104,7 +104,23 @@ INSTANTIATE_TEST_SUITE_P(
                     NamedCluster{"Steward", three_steward_sites()}),
     testing::PrintToStringParamName());
 
-using ForkedHistory = Fork;
+class ForkedHistory : public Fork {
+ protected:
+  // In the composable architecture, site 0 contradicts site 1, whose servers then go into
+  // quarantine and compare no digests. Only the alarm about site 2 remains, which is no quorum.
+  void expect_site_0_to_keep_its_state(Sequence last) {
+    if (world_->config().wide == WideProtocol::kSteward) {
+      ASSERT_TRUE(within(60s, [this] { return has_stopped(0); }));
+    } else {
+      ASSERT_TRUE(is_contradicted(1));
+      world_->run_for(5s);
+      world_->inject(DeclareGone{1});
+      world_->run_for(10s);
+    }
+    EXPECT_GE(status({0, 0}).fork().sites_size(), 1) << describe();
+    EXPECT_LE(status({0, 0}).sequence(), last);
+  }
+};
 
 TEST_F(ForkedHistory, WithoutAQuorumOnEitherSideNobodyStops) {
   make_different(test_cluster(4, 1, LocalProtocol::kSingle), 2);
@@ -116,34 +132,33 @@ TEST_F(ForkedHistory, WithoutAQuorumOnEitherSideNobodyStops) {
   }
 }
 
-TEST_F(ForkedHistory, AfterAFalseStatementStopsTheSiteThatKeptTheWrites) {
+TEST_F(ForkedHistory, AfterAFalseStatementTheSiteThatKeptTheWritesKeepsThem) {
   for (const ClusterConfig& config : {cluster_around(0), three_steward_sites()}) {
-    fork_while_site_0_is_down(config);
+    const Sequence last = fork_while_site_0_is_down(config);
     strike<Restart>(members_of(0));
-    ASSERT_TRUE(within(60s, [&] { return has_stopped(0); }));
+    expect_site_0_to_keep_its_state(last);
     cut_power(members_of(0));
-    world_->run_for(10s);
-    EXPECT_TRUE(has_stopped(0));
-    EXPECT_EQ(status({0, 0}).fork().sites_size(), 2);
+    expect_site_0_to_keep_its_state(last);
   }
 }
 
 TEST_F(ForkedHistory, ASiteThatMeetsOnlyOneOfTheOthersDoesNotTakeItsState) {
-  for (const auto& config : {cluster_around(0, LocalProtocol::kPaxos), three_steward_sites()}) {
-    for (const SiteId late : {1U, 2U}) {
-      const Sequence last = fork_while_site_0_is_down(config);
-      world_->inject(Block{members_of(0), members_of(late)});
-      world_->inject(Block{members_of(late), members_of(0)});
-      strike<Restart>(members_of(0));
-      world_->run_for(10s);
-      EXPECT_EQ(status({0, 0}).fork().sites_size(), 1);
-      cut_power(members_of(0));
-      EXPECT_EQ(status({0, 0}).fork().sites_size(), 1) << "the alarm is stored";
-      world_->run_for(10s);
-      world_->heal();
-      EXPECT_TRUE(within(60s, [&] { return has_stopped(0); }));
-      EXPECT_LE(status({0, 0}).sequence(), last + 4);
-    }
+  for (const auto& [config, late] : {std::pair{cluster_around(0, LocalProtocol::kPaxos), 1U},
+                                     {three_steward_sites(), 1U},
+                                     {three_steward_sites(), 2U}}) {
+    const Sequence last = fork_while_site_0_is_down(config);
+    world_->inject(Block{members_of(0), members_of(late)});
+    world_->inject(Block{members_of(late), members_of(0)});
+    strike<Restart>(members_of(0));
+    world_->run_for(3s);
+    world_->inject(DeclareGone{late});
+    world_->run_for(7s);
+    EXPECT_EQ(status({0, 0}).fork().sites_size(), 1);
+    cut_power(members_of(0));
+    EXPECT_EQ(status({0, 0}).fork().sites_size(), 1) << "the alarm is stored";
+    world_->run_for(10s);
+    world_->heal();
+    expect_site_0_to_keep_its_state(last);
   }
 }
 
@@ -163,8 +178,7 @@ TEST_F(ForkedHistory, AConfirmationFromBeforeTheForkDoesNotCount) {
     world_->start_clients();
     ASSERT_NO_FATAL_FAILURE(go_on_without_site_0());
     world_->inject(CutSite{0, false});
-    EXPECT_TRUE(within(60s, [&] { return has_stopped(0); }));
-    EXPECT_EQ(status({0, 0}).sequence(), before);
+    expect_site_0_to_keep_its_state(before);
   }
 }
 

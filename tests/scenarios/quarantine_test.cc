@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/client.h"
 #include "sim/attacks/attacks.h"
 #include "sim/attacks/attacks_quarantine.h"
 #include "sim/faults/restored_cluster.h"
@@ -228,9 +229,25 @@ class OnlyIntactServer : public Quarantined, public testing::WithParamInterface<
     world_->run_for(500ms);
     return intact_state();
   }
+  // The users' sessions are ahead of the copies, so each update begins a new one.
+  testing::AssertionResult copies_order_beyond(Sequence goal) {
+    const crypto::Signer& key = *world_->keys().clients[0];
+    return within(60s, [&] {
+      wire::Update update;
+      update.set_client(key.public_key());
+      update.set_session(++last_session_);
+      update.set_timestamp(1);
+      wire::ClientMessage message;
+      *message.mutable_update() = client::sign_update(world_->corruption().seal_of(0).domain, key,
+                                                      update.SerializeAsString());
+      world_->machine({0, 0}).receive_from_client(
+          999, key.public_key(), std::make_shared<const Bytes>(message.SerializeAsString()));
+      return status({0, 0}).local_stable() > goal;
+    });
+  }
   void expect_to_keep(const State& state) {
     ASSERT_TRUE(ask_for_readmission({kIntact}, wire::QUARANTINE_OUTVOTED));
-    ASSERT_TRUE(within(60s, [&] { return status({0, 0}).local_stable() > state.first + 48; }));
+    ASSERT_TRUE(copies_order_beyond(state.first + 48));
     cut_power({kIntact});
     world_->run_for(2s);
     EXPECT_EQ(status(kIntact).quarantine().reason(), wire::QUARANTINE_OUTVOTED);
@@ -240,6 +257,7 @@ class OnlyIntactServer : public Quarantined, public testing::WithParamInterface<
   }
 
   const Servers others_ = {{0, 0}, {0, 1}, {0, 2}};
+  std::uint64_t last_session_ = 1ULL << 50;
 };
 
 INSTANTIATE_TEST_SUITE_P(Quarantine, OnlyIntactServer,
@@ -287,7 +305,7 @@ TEST_P(OnlyIntactServer, KeepsItsStateFromThreeUndeclaredCopiesThatStartLongBefo
   const auto before = roll_back_the_others();
   world_->inject(Crash{kIntact});
   strike<Restart>(others_);
-  ASSERT_TRUE(within(60s, [&] { return status({0, 0}).sequence() > before.first + 48; }));
+  ASSERT_TRUE(copies_order_beyond(before.first + 48));
   world_->inject(Restart{kIntact});
   expect_to_keep(before);
 }

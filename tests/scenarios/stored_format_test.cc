@@ -124,7 +124,7 @@ TEST_P(StoredFormat, HoldsAnIntactMemory) {
   for (const std::uint64_t unheard : {0U, 1U}) {
     ordering::Site site(4, 1, true, GetParam().wide == WideProtocol::kSteward);
     for (const ServerIndex other : site.all_but(self)) {
-      ordering::Readmission::Stored disk{wire::OwnLife(), {}, {}};
+      ordering::Disk disk{{wire::OwnLife(), {}, {}}, /*is_admitted=*/true};
       ASSERT_TRUE(stored->lives.contains(other));
       *disk.own->mutable_life() = stored->lives.at(other);
       disk.peers[self] = stored->own_life->life();
@@ -133,7 +133,7 @@ TEST_P(StoredFormat, HoldsAnIntactMemory) {
       site.start(other);
     }
     site.run();
-    site.put_disk(self, {stored->own_life, stored->lives, stored->said});
+    site.put_disk(self, {{stored->own_life, stored->lives, stored->said}, /*is_admitted=*/true});
     site.cut = {{self, 0}, {self, 1}, {self, 3}};
     for (int starts = 0; starts < 3; ++starts) site.start(self);
     site.run();
