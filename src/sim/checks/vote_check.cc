@@ -62,7 +62,11 @@ void VoteCheck::before_step(const replica::Input& input) {
   if (in == nullptr || !in->body.has_answer()) return;
   const wire::HelloAnswer& answer = in->body.answer();
   if (answer.nonce() != wait_->nonce || answer.refused()) return;
-  if (answer.votes()) wait_->witnesses.insert(peer->from.server);
+  // A witness has the loss on record. An admitted store can only have announced that in this run.
+  const wire::Life& known = answer.known();
+  const bool knows_of_loss =
+      known.since() > 0 && (!wait_->is_admitted || known.since() == known.incarnation());
+  if (answer.votes() && knows_of_loss) wait_->witnesses.insert(peer->from.server);
   if (answer.learns() && !answer.votes()) return;
   wait_->confirmers.insert(peer->from.server);
   wait_->confirmers_or_gone.insert(peer->from.server);
