@@ -8,7 +8,7 @@
 
 #include "common/result.h"
 #include "common/time.h"
-#include "protocol/signing/jobs.h"
+#include "server/step/output.h"
 
 namespace steward::sim {
 
