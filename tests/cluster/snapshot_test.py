@@ -400,8 +400,18 @@ class Refusing(SnapshotCase):
         cluster.kill_servers(cluster.live_servers())
         cluster.wipe_server(0, 0)
         cluster.start_server(0, 0)
-        self.assertIn("executed nothing", self.steward(cluster, "backup", "--allow-stale", "--snapshot",
-                                                       self.directory / "empty", code=2))
+        self.assertIn("too few servers certify", self.refusal_of_stale_snapshot(cluster))
+
+    def test_a_site_that_has_executed_nothing_gives_no_snapshot(self):
+        cluster = self.cluster("paxos", "single", 3)
+        cluster.kill_servers([(1, 0), (2, 0)])
+        self.assertIn("executed nothing", self.refusal_of_stale_snapshot(cluster))
+
+    def refusal_of_stale_snapshot(self, cluster):
+        said = self.steward(cluster, "backup", "--allow-stale", "--snapshot", self.directory / "empty",
+                            code=2)
+        self.assertEqual(list(self.directory.glob("empty*")), [])
+        return said
 
     def test_clients_do_not_end_an_interrupted_restore(self):
         old = self.cluster("paxos", "single", 1)

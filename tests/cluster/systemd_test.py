@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import unittest
 
@@ -104,7 +105,7 @@ class OneServer(UnitCase):
         server = self.server(0, data=link, STATE_DIRECTORY=str(self.directory))
         self.assertEqual(server.wait(), 3)
         self.assertIn(f"BindPaths={self.directory}/hidden", server.status())
-        (self.directory / "hidden").mkdir()
+        shutil.copytree(self.cluster.data(0, 0), self.directory / "hidden")
         self.server(0, data=link, STATE_DIRECTORY=str(self.directory)).wait_status("^ready")
 
     def test_ready_asks_a_port(self):

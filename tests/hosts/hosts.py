@@ -188,11 +188,7 @@ def lost_disks(fleet: Fleet) -> None:
         host.run("systemctl kill --signal=KILL 'steward-server@*' && systemctl stop steward.target "
                  "'steward-server@*' && rm -r /var/lib/steward/server-*/data")
     fleet.counter.check()
-    chain = fleet.operator.root / "etc/steward/cluster.chain"
     for host in hosts:
-        if chain.exists():
-            host.receive(chain)
-            host.run("mv cluster.chain /etc/steward")
         host.follow(fleet.section("recovery", "A server has lost its disk").block("systemctl"))
     recipe = fleet.section("recovery", "A whole site has lost its disks").block("readmit")
     wait_until("status prints the command",
