@@ -8,7 +8,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from cluster_case import PATIENCE_S, Cluster, wait_for
+from cluster_case import PATIENCE_S, Cluster, wait_for, wait_for_gateways
 
 OK, BAD_INPUT = 0, 3
 SECRET = "correct horse battery"
@@ -135,6 +135,7 @@ class Redeal(Case):
             shutil.copytree(self.directory / out / name, cluster.folder(name), dirs_exist_ok=True)
         cluster.start()
         wait_for("all servers answer", lambda: len(cluster.status()) == 5)
+        wait_for_gateways(cluster)
         with socket.create_connection(("127.0.0.1", cluster.gateway_ports[0]), PATIENCE_S) as redis:
             for _ in range(10):
                 redis.sendall(b"SET key value\r\n")

@@ -30,6 +30,12 @@ def wait_for(what, condition, timeout_s=PATIENCE_S):
         time.sleep(0.1)
 
 
+def wait_for_gateways(cluster):
+    """The last gateway starts after the founding, so the servers may be ready before it is."""
+    for log in cluster.logs.glob("gateway*.log"):
+        wait_for(f"{log.stem} listens", lambda: "is listening" in log.read_text(errors="replace"))
+
+
 class ClusterCase(unittest.TestCase):
     """One cluster for all tests of a class, which leave all of it running."""
 
@@ -57,6 +63,7 @@ class ClusterCase(unittest.TestCase):
         cls.cluster.make_keys(*(f"--client={name}" for name in cls.clients))
         cls.start()
         wait_for("all servers are connected", cls.connected)
+        wait_for_gateways(cls.cluster)
 
     @classmethod
     def start(cls):
@@ -188,4 +195,4 @@ class LoadedCase(ClusterCase):
 
 
 __all__ = ["Cluster", "ClusterCase", "ClusterError", "LoadedCase", "PATIENCE_S", "Redis",
-           "ReplyError", "Writer", "wait_for"]
+           "ReplyError", "Writer", "wait_for", "wait_for_gateways"]

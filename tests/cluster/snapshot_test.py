@@ -15,7 +15,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from cluster_case import PATIENCE_S, Cluster, Redis, ReplyError, wait_for
+from cluster_case import PATIENCE_S, Cluster, Redis, ReplyError, wait_for, wait_for_gateways
 
 STEWARD = os.environ["STEWARD"]
 ACCOUNTS = [f"account:{number}" for number in range(200)]
@@ -67,6 +67,7 @@ class SnapshotCase(unittest.TestCase):
         else:
             cluster.start()
         wait_for("the cluster is healthy", lambda: cluster.health()[0] == 0)
+        wait_for_gateways(cluster)
         return cluster
 
     @staticmethod
