@@ -40,8 +40,9 @@ class EpochWatch {
   // It has said that it is in an older epoch, so the host drops its answers.
   bool is_behind(ServerId server) const { return behind_.contains(server); }
 
-  // Whether servers that include a correct one say that the cluster awaits its founding. A server
-  // also says so until it has heard a used peer, so at each tick the host probes unfounded() again.
+  // Whether so many servers that the others are no quorum say that the cluster awaits its founding.
+  // A server also says so until it has heard a used peer, so at each tick the host probes
+  // unfounded() again.
   bool awaits_founding() const;
   // It has been so at the last two ticks, by when an empty server has usually heard its peers.
   bool has_long_awaited_founding() const { return ticks_unfounded_ >= 2 && awaits_founding(); }

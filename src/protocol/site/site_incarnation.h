@@ -1,5 +1,5 @@
 // SiteIncarnation runs the restart handshake and the recovery of a whole site, and answers other
-// sites that run theirs (docs/protocols/state-loss.md#recovering-a-site). SiteMemory holds the
+// sites that run theirs (docs/protocols/state-loss.md#confirming-a-site). SiteMemory holds the
 // state and decides. This class alone changes it, and applies its decisions to the links and the
 // wide-area core, which only read it.
 //

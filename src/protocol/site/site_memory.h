@@ -1,5 +1,5 @@
 // Amnesia of a whole site: may it vote among the sites? One whose servers all run on empty disks,
-// or on old copies, has forgotten what it promised. docs/protocols/state-loss.md#recovering-a-site
+// or on old copies, has forgotten what it promised. docs/protocols/state-loss.md#confirming-a-site
 // has the argument.
 //
 // Asking. When its servers have started anew the site *closes* its links: it says nothing new on
@@ -9,7 +9,8 @@
 //
 // Learning. A site that has forgotten asks *witnesses* where they stand. Once it is four checkpoint
 // intervals beyond that, its new memory begins (`since`); once they have that on record, and it has
-// installed their views, it votes.
+// installed their views, it votes. Only the logs of releases before 0.6 hold that, because the
+// servers of a site that learns go into quarantine.
 //
 // Part of a logical machine's replicated state; site_incarnation.cc does what is decided
 // here. What other sites say may be lies. Not thread-safe.

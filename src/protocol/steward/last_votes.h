@@ -1,5 +1,5 @@
 // The last vote of each site that this server has seen. A site that may have lost its state
-// compares it with what it remembers (docs/protocols/state-loss.md#waiting-after-a-start). Not
+// compares it with what it remembers (docs/protocols/state-loss.md#confirming-a-site). Not
 // thread-safe.
 #pragma once
 

@@ -40,7 +40,9 @@ Result<wire::QuarantineReason> reason_at_first_opening(const storage::Store& sto
   const wire::QuarantineReason noted = stored->quarantine.value_or(wire::Quarantine()).reason();
   const bool has_voted = stored->own_life ? !stored->own_life->fresh()
                                           : !stored->records.empty() || stored->snapshot > 0;
-  if (noted != wire::QUARANTINE_NONE || has_voted) return noted;
+  // The servers of an empty site confirmed each other, and then waited for the other sites.
+  const bool waits_empty = stored->start && stored->start->old_reason() == wire::OLD_START_EMPTY;
+  if (noted != wire::QUARANTINE_NONE || (has_voted && !waits_empty)) return noted;
   const auto has_joined = has_witnessed_any(store, chain.epochs());
   if (!has_joined) return has_joined.error();
   return *has_joined ? wire::QUARANTINE_NONE : wire::QUARANTINE_EMPTY;
@@ -66,11 +68,13 @@ Status note_token(storage::Store& store, const epochs::Chain& chain, bool is_res
   return store.write(batch, true);
 }
 
-std::set<Bytes> voters_of_own_site(const epochs::Epoch& epoch, const Bytes& identity) {
+// The second value is how many of them are a quorum.
+std::pair<std::set<Bytes>, std::uint32_t> voters_of_own_site(const epochs::Epoch& epoch,
+                                                             const Bytes& identity) {
   const auto self = epoch.keys->find_server(identity);
   if (!self) return {};
   const std::vector<Bytes>& servers = epoch.keys->sites[self->site].servers;
-  return {servers.begin(), servers.end()};
+  return {{servers.begin(), servers.end()}, epoch.config.sites[self->site].quorums().quorum()};
 }
 
 // A link that lists the store is younger than it, so the store holds every promise that the server

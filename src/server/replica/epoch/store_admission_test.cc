@@ -193,6 +193,16 @@ TEST_F(StoreOfVersion9, GoesIntoQuarantineIfItIsBlankOrFresh) {
   EXPECT_EQ(reason_at_start(), wire::QUARANTINE_EMPTY);
 }
 
+TEST_F(StoreOfVersion9, GoesIntoQuarantineIfItsEmptySiteStillWaitedForTheOthers) {
+  leave_life();
+  wire::StartRecord record;
+  record.set_old_reason(wire::OLD_START_EMPTY);
+  storage::WriteBatch batch;
+  step::layout::put_start(record, batch);
+  write(batch);
+  EXPECT_EQ(reason_at_start(), wire::QUARANTINE_EMPTY);
+}
+
 TEST_F(StoreOfVersion9, StaysInItsQuarantineWithItsLog) {
   for (const auto reason :
        {wire::QUARANTINE_EMPTY, wire::QUARANTINE_RESTORED, wire::QUARANTINE_CONTRADICTED}) {
