@@ -437,6 +437,16 @@ Problems find_restore(const ClusterConfig& config, const Statuses& holders) {
   return {make_problem("restore_under_way", {})};
 }
 
+// Under wide-area PBFT, a single Byzantine site can claim a fork. An alarm about a site that has
+// been emptied ends only with its readmission.
+bool has_lasting_fork(const ClusterConfig& config, const Statuses& voters, const Problems& forks) {
+  if (config.quorums().byzantine) return has_stopped_site(config, voters);
+  const auto is_lost = [&](SiteId site) { return has_lost_state(config, voters, site); };
+  return has_stopped_site(config, voters) || std::ranges::any_of(forks, [&](const Problem& fork) {
+           return std::ranges::none_of(fork.subject.sites, is_lost);
+         });
+}
+
 // No server votes yet, so the only other problems are those that would hinder the founding.
 Health judge_new_cluster(const epochs::Epoch& epoch, const Statuses& statuses, const Reach& reach) {
   Health health;
@@ -486,11 +496,9 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   const Problems restore = find_restore(config, holders);
   const Problems catch_ups = find_catch_ups(config, statuses, health.catching_up);
   const Readmissions readmissions = find_readmissions(epoch, statuses, reach);
-  // A change would discard the writes of one side of a fork, so no line advises one. Under
-  // wide-area PBFT, a single Byzantine site can claim a fork.
+  // A change would discard the writes of one side of a fork, so no line advises one.
   const Problems forks = find_forks(config, voters);
-  const bool has_forked =
-      config.quorums().byzantine ? has_stopped_site(config, voters) : !forks.empty();
+  const bool has_forked = has_lasting_fork(config, voters, forks);
   if (!has_forked) health.to_readmit = readmissions.sites;
   health.healthy =
       orders && unanswered.empty() && restore.empty() && check_upgraded(epoch, statuses).ok();

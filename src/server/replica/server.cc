@@ -214,8 +214,7 @@ void WiredServer::replay() {
   execution_.make_replies(true);
 }
 
-// A backup needs the batches in the log too. This is the first thing that its step does, so only
-// what would make the ordering act is dropped.
+// A backup needs the batches in the log too. This is the first thing that its step does.
 void WiredServer::replay_in_quarantine() {
   if (serves_backup_ || !quarantine_.holds_used_store() || delays_replay() || !load_snapshot())
     return;
@@ -223,11 +222,7 @@ void WiredServer::replay_in_quarantine() {
   replay();
   store_older_checkpoints();
   serves_backup_ = true;
-  step::Output& out = box_.output();
-  out.sends.clear();
-  out.timers.clear();
-  out.when_durable.clear();
-  out.jobs.clear();
+  quarantine_.drop_actions();
 }
 
 Status WiredServer::replay_only() try {

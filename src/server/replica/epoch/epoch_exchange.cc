@@ -214,8 +214,15 @@ std::string EpochExchange::obstacle_in(const wire::EpochRequest& asked,
                                        const wire::StatusReply& status) const {
   if (!status.silent().empty()) return status.silent();
   if (status.site_silence() != wire::SITE_VOTES) return "is in a site that does not vote yet";
-  if (status.fork().sites_size() > 0) return "holds another state than some other site";
   const epochs::Epoch& now = chain_.current();
+  // An alarm about an absent site must not prevent its readmission, which alone can end the alarm.
+  const auto differs = [&](const epochs::Member& member) {
+    return std::ranges::count(status.fork().sites(), member.id.site) > 0 &&
+           !(proposal_ && as_asked(*proposal_, asked).absent.contains(member.key));
+  };
+  if (std::ranges::any_of(now.members(), differs)) {
+    return "holds another state than some other site";
+  }
   const SiteId site = self_.id.site;
   // The present share does not matter if the site gets a new key.
   if (!proposal_ || !epochs::keeps_key(now, site, *proposal_->next)) return {};

@@ -182,11 +182,17 @@ void Quarantine::finish_step(const ordering::Ordering& running) {
   }
   record_.set_token(epoch_.nonce);
   store();
+  drop_actions();
+  box_.output().then = step::Then::kReopen;
+}
+
+void Quarantine::drop_actions() {
   step::Output& out = box_.output();
   out.sends.clear();
   out.to_clients.clear();
+  out.timers.clear();
+  out.when_durable.clear();
   out.jobs.clear();
-  out.then = step::Then::kReopen;
 }
 
 // --- what operators and clients are told

@@ -36,6 +36,9 @@ class Quarantine {
   bool holds() const { return holds_; }  // This stays the same while the store is open.
   // Whether it holds a store on which the ordering has run in this epoch.
   bool holds_used_store() const { return holds_ && has_run_; }
+  bool is_contradicted() const { return record_.reason() == wire::QUARANTINE_CONTRADICTED; }
+  // Drops what would make the ordering act from this step's output, but keeps its writes.
+  void drop_actions();
 
   // Returns whether the message was one of its own. `running` is null until the ordering has
   // started, and `has_ended` says whether this server has executed the epoch's final batch.
