@@ -16,7 +16,7 @@ add_library(steward_verbs OBJECT
   install/targets.cc install/uninstall.cc keys/keygen.cc keys/keys.cc keys/keys_new.cc
   keys/keys_redeal.cc keys/keys_refresh.cc keys/keys_test_signature.cc keys/keys_verify.cc main.cc
   out_file.cc reconfigure/change.cc reconfigure/change_archives.cc reconfigure/change_run.cc
-  reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc reconfigure/key_folders.cc
+  reconfigure/commands.cc reconfigure/difference.cc reconfigure/edits.cc
   reconfigure/new_keys.cc reconfigure/open_changes.cc reconfigure/show.cc
   reconfigure/site_return.cc reconfigure/graph_changes.cc
   snapshot/certificate.cc snapshot/fetched_store.cc snapshot/held_state.cc
@@ -84,7 +84,6 @@ steward_test(cli
     status/catch_up_status.cc status/catch_up_status_test.cc
     status/readmission_status.cc status/readmission_status_test.cc
     snapshot/signing_epoch_test.cc
-    reconfigure/key_folders.cc reconfigure/key_folders_test.cc
     founding/founding_record.cc founding/founding_record_test.cc
     founding/founding_round.cc founding/founding_round_test.cc
     status/build_status.cc status/build_status_test.cc status/wide_links.cc status/wide_links_test.cc

@@ -38,19 +38,9 @@ class GrownCluster(ClusterCase):
         self.cluster.follow(command)
         self.joined.append(f"joined-{address.split(':')[1]}")
 
-    def chains_in(self, directory):
-        """The content of each chain file below the directory, by the name of its folder."""
-        return {file.parent.name: file.read_bytes()
-                for file in (self.directory / directory).rglob("cluster.chain")}
-
     def grow(self):
         self.add_site("west")
-        chain = self.cluster.file.with_suffix(".chain").read_bytes()
-        expected = {folder.name: chain for folder in (self.directory / "backup").iterdir()
-                    if folder.is_dir()}
-        self.assertEqual(self.chains_in("ceremony"), expected)
         self.add_site("north", "--set", "site_faults=1")
-        self.assertEqual(self.chains_in("ceremony"), expected)
 
     def lose_first_site(self):
         self.cluster.kill_servers(FIRST_SITE)

@@ -111,6 +111,8 @@ TEST_P(OlderState, OfAnAbsentServerSuppliesARangeThatAllOthersHaveLost) {
     for (const records::Link& leaf : leaves) world_->machine(id).rot(leaf, random_);
   }
   for (const ServerId id : {ServerId{0, 0}, ServerId{0, 1}}) world_->inject(Restart{id});
+  world_->run_for(1s);
+  world_->inject(DeclareGone{0, 2});
   submit({"GET", "filled77"});
   world_->run_for(5s);
   ASSERT_TRUE(server({0, 0}).waits_for_repair());

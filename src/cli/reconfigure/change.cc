@@ -12,8 +12,9 @@
 #include "cli/reconfigure/change_run.h"
 #include "cli/reconfigure/difference.h"
 #include "cli/reconfigure/graph_changes.h"
-#include "cli/reconfigure/key_folders.h"
 #include "cli/reconfigure/open_changes.h"
+#include "cli/status/readmission_status.h"
+#include "cli/status/recovery_status.h"
 #include "config/settings.h"
 #include "process/exit_code.h"
 #include "process/options.h"
@@ -39,11 +40,6 @@ class ChangeReport {
   void add_instruction(const std::string& instruction) {
     json_["instructions"].push_back(instruction);
     say(instruction);
-  }
-  void list_updated(const std::vector<std::string>& folders) {
-    if (folders.empty()) return;
-    json_["updated_key_folders"] = folders;
-    say(fmt::format("These key folders now contain the chain:\n  {}", fmt::join(folders, "\n  ")));
   }
   int end(const char* state, const std::string& sentence) {
     json_["state"] = state;
@@ -203,6 +199,25 @@ std::set<Bytes> absent_members(const std::set<Bytes>& away, const wire::Configur
   return absent;
 }
 
+// An absent site gives up its state for that of the next epoch, which only an operator may decide.
+Status check_forks(const ChangeFlags& flags, const ChangeRun& run, const std::set<Bytes>& absent) {
+  const epochs::Epoch& now = run.chain().current();
+  const auto is_absent = [&absent](const Bytes& key) { return absent.contains(key); };
+  for (const Problem& fork : find_forks(now.config, run.statuses())) {
+    for (const SiteId site : fork.subject.sites) {
+      if (!flags.absent.empty() || has_lost_state(now.config, run.statuses(), site) ||
+          !std::ranges::all_of(now.keys->sites[site].servers, is_absent)) {
+        continue;
+      }
+      return bad_input(fmt::format(
+          "site {} holds another state, which this change would discard: see \"Sites hold "
+          "different states\" in docs/recovery.md, or name its servers with --absent",
+          now.config.sites[site].name));
+    }
+  }
+  return {};
+}
+
 Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit,
                                       const ChangeRun& run, std::uint64_t last_serial,
                                       NewKeys& keys) {
@@ -229,26 +244,11 @@ Result<epochs::Proposal> draft_change(const ChangeFlags& flags, const Edit& edit
   auto proposal = chain.read(epochs::sign_change(chain, std::move(change), *run.own().signer));
   if (!proposal) return proposal;
   if (Status safe = epochs::check_safety(chain, *proposal); !safe) return safe.error();
+  if (Status kept = check_forks(flags, run, proposal->absent); !kept) return kept.error();
   if (!proposal->next->keys->is_operator(run.own().signer->public_key())) {
     return bad_input("an operator cannot disable its own key: run the command as another one");
   }
   return proposal;
-}
-
-// The chain has the link to the epoch `number` only once the members have ended the one before.
-void update_key_folders(const ChangeFlags& flags, const ChangeRun& run, std::uint32_t number,
-                        ChangeReport& report) {
-  const epochs::Chain& chain = run.chain();
-  const process::ChainFiles& own = run.own().files;
-  const bool is_ceremony = own.key_folder != flags.connection.keys;
-  if (!is_ceremony || chain.current().number < number || !has_grown_from_one_site(chain, number))
-    return;
-  const UpdatedFolders updated = save_chain_in_key_folders(flags.connection.keys, chain);
-  report.list_updated(updated.folders);
-  for (const std::string& error : updated.errors) {
-    report.add_instruction(
-        fmt::format("Copy {} as cluster.chain by hand where this failed: {}", own.path(), error));
-  }
 }
 
 // Signs the change, and returns it with the signatures that the cluster has for it.
@@ -290,7 +290,6 @@ int follow_change(const ChangeFlags& flags, ChangeRun& run, const epochs::Propos
   if (flags.timeout_s > 0)
     deadline = ChangeRun::Clock::now() + std::chrono::seconds(flags.timeout_s);
   const Status done = run.bring_into_force(*proposal, deadline);
-  update_key_folders(flags, run, number, report);  // The epoch may have begun despite an error.
   for (const std::string& line : conclude_change(run.own(), number)) report.add_instruction(line);
   if (!done) return report.fail(done.error());
   const std::string in_force = fmt::format("Epoch {} is in force.", number);

@@ -495,43 +495,45 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   health.orders = orders;
   const Problems restore = find_restore(config, holders);
   const Problems catch_ups = find_catch_ups(config, statuses, health.catching_up);
-  const Readmissions readmissions = find_readmissions(epoch, statuses, reach);
+  Readmissions readmissions = find_readmissions(epoch, statuses, reach);
   // A change would discard the writes of one side of a fork, so no line advises one.
   const Problems forks = find_forks(config, voters);
   const bool has_forked = has_lasting_fork(config, voters, forks);
   if (!has_forked) health.to_readmit = readmissions.sites;
+  std::erase_if(readmissions.problems, [has_forked](const Problem& one) {
+    return has_forked && one.code != "cluster_stopped" && one.code != "server_outvoted";
+  });
   health.healthy =
       orders && unanswered.empty() && restore.empty() && check_upgraded(epoch, statuses).ok();
   for (const auto& [id, time] : missing_voters(config, statuses)) health.missing_votes.insert(id);
-  for (auto&& more :
-       {find_stuck(epoch, statuses),
-        find_stuck_work(epoch, statuses),
-        find_missing_votes(epoch, statuses),
-        standstill.problems,
-        unanswered,
-        reach.problems(epoch),
-        judge_sites(epoch, statuses, reach),
-        find_other_epochs(epoch, statuses),
-        find_unfinished_upgrade(epoch, statuses),
-        find_twins(epoch, statuses),
-        find_refused_clients(epoch, statuses),
-        find_different(epoch, statuses),
-        has_forked ? Problems() : find_diverged(epoch, holders, health.diverged),
-        find_accused(epoch, voters, health.faulty),
-        find_ignored(epoch, voters),
-        find_accused_sites(config, voters, health.faulty_sites),
-        find_shareless(epoch, voters),
-        find_paused_renewals(config, voters),
-        find_dealt_apart(epoch, voters),
-        find_silent(epoch, statuses),
-        find_damaged(epoch, holders),
-        find_store_losses(epoch, statuses),
-        find_stalled_transfers(epoch, statuses),
-        readmissions.is_stopped ? Problems() : find_waiting(epoch, voters),
-        forks,
-        restore,
-        catch_ups,
-        has_forked && !readmissions.is_stopped ? Problems() : readmissions.problems}) {
+  for (auto&& more : {find_stuck(epoch, statuses),
+                      find_stuck_work(epoch, statuses),
+                      find_missing_votes(epoch, statuses),
+                      standstill.problems,
+                      unanswered,
+                      reach.problems(epoch),
+                      judge_sites(epoch, statuses, reach),
+                      find_other_epochs(epoch, statuses),
+                      find_unfinished_upgrade(epoch, statuses),
+                      find_twins(epoch, statuses),
+                      find_refused_clients(epoch, statuses),
+                      find_different(epoch, statuses),
+                      has_forked ? Problems() : find_diverged(epoch, holders, health.diverged),
+                      find_accused(epoch, voters, health.faulty),
+                      find_ignored(epoch, voters),
+                      find_accused_sites(config, voters, health.faulty_sites),
+                      find_shareless(epoch, voters),
+                      find_paused_renewals(config, voters),
+                      find_dealt_apart(epoch, voters),
+                      find_silent(epoch, statuses),
+                      find_damaged(epoch, holders),
+                      find_store_losses(epoch, statuses),
+                      find_stalled_transfers(epoch, statuses),
+                      readmissions.is_stopped ? Problems() : find_waiting(epoch, voters),
+                      forks,
+                      restore,
+                      catch_ups,
+                      readmissions.problems}) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!orders) {

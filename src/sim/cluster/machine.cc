@@ -23,6 +23,7 @@ constexpr std::size_t kMaxMarks = 4096;           // begun and not ended
 constexpr std::size_t kMaxPausedJobs = 4096;      // what sockets hold for a machine that is paused
 constexpr std::uint64_t kSlackBytes = 256 << 10;
 constexpr Duration kScrubInterval = 4s;
+constexpr std::uint64_t kFirstToken = 1ULL << 32;  // The nonces of the openings stay below it.
 
 bool is_vote(const Bytes& frame) {
   constexpr std::size_t kVoteBytes = 512;
@@ -53,9 +54,9 @@ Machine::Machine(ServerId self, Identity identity, const Environment& environmen
 }
 
 void Machine::skip_founding() {
-  admit(disk_, ++runs_);
+  admit(disk_, kFirstToken);
   memory_ = std::make_shared<replica::ProcessMemory>();
-  memory_->run = {.token = runs_, .nonce = runs_, .confirmed_in = 0};
+  memory_->run = {.token = kFirstToken, .nonce = kFirstToken, .confirmed_in = 0};
   vote_check_.note_founded(memory_->run);
 }
 
@@ -104,8 +105,8 @@ void Machine::mend() {
 Result<std::unique_ptr<replica::Server>> Machine::open() {
   if (!memory_) memory_ = std::make_shared<replica::ProcessMemory>();
   if (std::exchange(is_declared_restored_, false)) memory_->is_restored = true;
-  auto chain =
-      replica::prepare_store(disk_, chain_file_.value_or(identity_.chain), key_, ++runs_, *memory_);
+  auto chain = replica::prepare_store(disk_, chain_file_.value_or(identity_.chain), key_,
+                                      kFirstToken + 1 + runs_, *memory_);
   if (!chain) return chain.error();
   chain_file_ = chain_ = std::move(*chain);
   take_seat();

@@ -233,8 +233,9 @@ void Reconfigurer::go_on() {
   const bool has_listened = world_.now() >= marked_at_ + kMarkAgainAfter / 2;
   if (progress_.waiting.empty()) {
     const auto has_answered = [this](const auto& voter) { return replies_.contains(voter.key); };
+    // Only a readmission waits for tickets.
     const bool has_tickets =
-        std::ranges::all_of(epochs::absent_voters(chain, *proposal_), has_answered);
+        !readmits_ || std::ranges::all_of(epochs::absent_voters(chain, *proposal_), has_answered);
     return has_tickets || has_listened ? finish(progress_.ready, false) : ask_members();
   }
   const auto joins = [&chain](const auto& one) {

@@ -215,10 +215,11 @@ std::string EpochExchange::obstacle_in(const wire::EpochRequest& asked,
   if (!status.silent().empty()) return status.silent();
   if (status.site_silence() != wire::SITE_VOTES) return "is in a site that does not vote yet";
   const epochs::Epoch& now = chain_.current();
-  // An alarm about an absent site must not prevent its readmission, which alone can end the alarm.
+  // An alarm must not prevent the readmission or replacement of that site, which alone can end it.
   const auto differs = [&](const epochs::Member& member) {
-    return std::ranges::count(status.fork().sites(), member.id.site) > 0 &&
-           !(proposal_ && as_asked(*proposal_, asked).absent.contains(member.key));
+    if (std::ranges::count(status.fork().sites(), member.id.site) == 0) return false;
+    return !proposal_ || (proposal_->next->has_member(member.key) &&
+                          !as_asked(*proposal_, asked).absent.contains(member.key));
   };
   if (std::ranges::any_of(now.members(), differs)) {
     return "holds another state than some other site";
