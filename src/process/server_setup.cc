@@ -228,6 +228,10 @@ class Process {
         local_(local),
         own_(std::move(own)) {
     memory_->is_restored = flags.restored;
+    if (!flags.restored) return;
+    log::warning(
+        "remove --restored from the options now, because each start with it costs this server its "
+        "vote");
   }
 
   int go() {
@@ -493,8 +497,8 @@ void add_node_options(Verb verb, ServerFlags& flags, bool is_trusted_node) {
   verb.add_flag("--restored", flags.restored,
                 "Declare that the data directory is a copy from an earlier time. The\n"
                 "server stays in quarantine until it can recover from a quorum of its\n"
-                "site, or until `steward cluster readmit` admits it. Do not give this\n"
-                "option for a complete copy of a stopped server");
+                "site, or until `steward cluster readmit` admits it. Give it for one\n"
+                "start only, and not for a complete copy of a stopped server");
   verb.add_option("--threads", flags.threads, kThreadsHelp).between(1, 64);
   add_http_option(verb, flags.http);
   add_log_options(verb, flags.log);

@@ -20,8 +20,7 @@ class GrownCluster(ClusterCase):
 
     @classmethod
     def start(cls):
-        for copy in "backup", "ceremony":
-            shutil.copytree(cls.cluster.keys, cls.directory / copy)
+        shutil.copytree(cls.cluster.keys, cls.directory / "backup")
         cls.cluster.start()
 
     def ask(self, port, *words):
@@ -30,11 +29,9 @@ class GrownCluster(ClusterCase):
             return redis.command(*words)
 
     def add_site(self, name, *more):
-        """The operator's --keys is a whole directory of `steward keygen`."""
         address = new_address()
         command = self.cluster.command("cluster add-site", "--name", name, "--protocol", "single",
                                        "--address", address, "--out", "new", *more)
-        command[command.index("--keys") + 1] = "ceremony"
         self.cluster.follow(command)
         self.joined.append(f"joined-{address.split(':')[1]}")
 

@@ -60,9 +60,9 @@ class FoundingRun {
     const auto record = load_founding_record(own_.files, own_.chain);
     if (!record) return record.error();
     if (*record) return resume(**record);
-    if (const std::set<ServerId> used = used_executors(); !used.empty()) return refuse_used(used);
     const auto list = have_list_signed();
     if (!list) return list.error();
+    if (const std::set<ServerId> used = used_executors(); !used.empty()) return refuse_used(used);
     // Once a server has the list, the cluster may acknowledge writes.
     const auto path = save_founding_record(own_.files, own_.chain, *list);
     if (!path) return path.error();

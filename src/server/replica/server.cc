@@ -216,8 +216,7 @@ void WiredServer::replay() {
 
 // A backup needs the batches in the log too. This is the first thing that its step does.
 void WiredServer::replay_in_quarantine() {
-  if (serves_backup_ || !quarantine_.holds_used_store() || delays_replay() || !load_snapshot())
-    return;
+  if (serves_backup_ || delays_replay() || !load_snapshot()) return;
   probe<"server in quarantine replays its log for a snapshot">();
   replay();
   store_older_checkpoints();
@@ -361,7 +360,7 @@ void WiredServer::on_server_message(const FromServer& input) {
 void WiredServer::on_client_message(const FromClient& input) {
   const step::ConnectionId connection = input.connection;
   const bool is_backup = std::holds_alternative<wire::SnapshotRequest>(*input.message);
-  if (is_backup) replay_in_quarantine();
+  if (quarantine_.needs_replay_for(*input.message)) replay_in_quarantine();
   if (!has_started_ && !needs_no_state(*input.message) && !(is_backup && serves_backup_)) return;
   if (!upgrade_.serves(execution_.rules()) && needs_newest_version(*input.message)) return;
   const Overloaded take{

@@ -57,7 +57,7 @@ inline std::string advise_gone(const std::string& option) {
   return "to go on without it, run `steward gone " + option +
          "`, by which you attest that no waiting server runs on an older copy of its disk; if one "
          "does, writes that only the silent peer holds are lost, so restart such a server with "
-         "--restored instead";
+         "--restored instead, for that one start";
 }
 
 }  // namespace steward::runtime

@@ -209,6 +209,13 @@ bool Quarantine::needs_readmission() const {
   return lost + site.quorum() > site.peers && !awaits_founding();
 }
 
+// An operator chooses the data to rescue by the sequence numbers in the statuses.
+bool Quarantine::needs_replay_for(const verify::ClientInbound& request) const {
+  return holds_ && has_run_ &&
+         (std::holds_alternative<wire::SnapshotRequest>(request) ||
+          (std::holds_alternative<wire::StatusRequest>(request) && needs_readmission()));
+}
+
 void Quarantine::answer_probe(step::ConnectionId connection, std::uint64_t id) {
   step::ToClient answer{connection, {}, {}};
   wire::QueryReply& reply = *answer.message.mutable_query_reply();

@@ -34,8 +34,8 @@ class Quarantine {
   ordering::Confirmation open(const step::layout::Stored& stored);
   void start();
   bool holds() const { return holds_; }  // This stays the same while the store is open.
-  // Whether it holds a store on which the ordering has run in this epoch.
-  bool holds_used_store() const { return holds_ && has_run_; }
+  // Whether this request needs the batches in the log of a store that it holds.
+  bool needs_replay_for(const verify::ClientInbound& request) const;
   bool is_contradicted() const { return record_.reason() == wire::QUARANTINE_CONTRADICTED; }
   // Drops what would make the ordering act from this step's output, but keeps its writes.
   void drop_actions();

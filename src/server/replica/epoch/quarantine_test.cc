@@ -113,7 +113,7 @@ TEST_F(QuarantineTest, HoldsAnEmptyStoreAndAsksAllOtherServers) {
   EXPECT_EQ(status().reason(), wire::QUARANTINE_EMPTY);
   EXPECT_EQ(status().token(), 0U);
   EXPECT_EQ(box_.output().sends.at(0).to.size(), 11U);
-  EXPECT_FALSE(part().holds_used_store());
+  EXPECT_FALSE(part().needs_replay_for(wire::SnapshotRequest()));
 }
 
 TEST_F(QuarantineTest, HoldsAStoreThatNoHostHasPrepared) {
@@ -132,7 +132,9 @@ TEST_F(QuarantineTest, HoldsAUsedStoreOnlyIfItIsDeclaredACopyAndRemembersThat) {
   start(/*is_restored=*/true);
   start();
   EXPECT_EQ(status().reason(), wire::QUARANTINE_RESTORED);
-  EXPECT_TRUE(part().holds_used_store());
+  EXPECT_TRUE(part().needs_replay_for(wire::SnapshotRequest()));
+  EXPECT_EQ(part().needs_replay_for(wire::StatusRequest()),
+            status().quarantine().needs_readmission());
 }
 
 TEST_F(QuarantineTest, AfterALossOfItsSiteItSendsNothingAndOnlyANewTicketFreesIt) {
