@@ -133,8 +133,7 @@ TEST_F(QuarantineTest, HoldsAUsedStoreOnlyIfItIsDeclaredACopyAndRemembersThat) {
   start();
   EXPECT_EQ(status().reason(), wire::QUARANTINE_RESTORED);
   EXPECT_TRUE(part().needs_replay_for(wire::SnapshotRequest()));
-  EXPECT_EQ(part().needs_replay_for(wire::StatusRequest()),
-            status().quarantine().needs_readmission());
+  EXPECT_EQ(part().needs_replay_for(wire::StatusRequest()), status().needs_readmission());
 }
 
 TEST_F(QuarantineTest, AfterALossOfItsSiteItSendsNothingAndOnlyANewTicketFreesIt) {
