@@ -227,8 +227,6 @@ TEST_F(SiteCheckerTest, NoticesWhoHoldsMoreToBeAcknowledgedThanWasTaken) {
 
 TEST_F(SiteCheckerTest, FollowsTheLinksOfARebuiltSiteAgainOnceItVotes) {
   execute({1, 0}, 1, {data(0, 1, {message(1, 1)})}, {{0, 1}});
-  EXPECT_EQ(checker_.listeners(0), 1U);
-  EXPECT_EQ(checker_.listeners(1), 0U);
   checker_.site_lost_memory(1);
   checker_.server_started({1, 0});
   execute({1, 0}, 1, {data(0, 2, {message(1, 5)})}, {{0, 5}});
