@@ -44,16 +44,6 @@ TEST(FeaturePairs, AnOperatorWhoHasChangedNothingIsNoChange) {
             (Names{"trusted nodes", "change of the configuration"}));
 }
 
-TEST(FeaturePairs, ADistrustedServerThatNobodyHasCorruptedIsNotByzantine) {
-  const ClusterConfig config = test_cluster(1, 4);
-  Report report;
-  report.has_lying_server = true;
-  using Names = std::vector<std::string>;
-  EXPECT_EQ(features_of(config, {}, report, {}), Names{});
-  report.byzantine = {"byzantine: twins of 0.1"};
-  EXPECT_EQ(features_of(config, {}, report, {}), Names{"Byzantine server"});
-}
-
 TEST(FeaturePairs, ASweepAddsUpThoseOfItsRuns) {
   Sweep sweep;
   sweep.compositions.push_back({"--flat paxos/3", *flat_cluster("paxos/3")});

@@ -352,7 +352,7 @@ TEST_F(IdleAmnesia, EmptyBatchesStayWithinTheirSiteAndEnd) {
   EXPECT_GE(reached, before + 48);
   world_->run_for(10s);
   EXPECT_EQ(committed({1, 0}), reached);
-  EXPECT_EQ(wide_bytes(), bytes);
+  EXPECT_LT(wide_bytes(), bytes + 1000) << "only the questions of its quarantine leave the site";
   for (ServerIndex one = 0; one < 4; ++one) {
     EXPECT_EQ(server({1, one}).status().local_view(), 0U) << "no leader was at fault";
   }

@@ -68,7 +68,8 @@ class Quarantined : public StateLossCase {
   void TearDown() override { EXPECT_EQ(broken_silence_, std::set<std::string>()); }
 
  private:
-  // A server in quarantine may ask and answer its questions, and give parts of its snapshots.
+  // A server in quarantine may ask and answer its questions, give parts of its snapshots, and
+  // forbid reads.
   void watch(ServerId from, const Bytes& frame) {
     if (!silent_.contains(from)) return;
     const Machine& sender = world_->machine(from);
@@ -76,6 +77,12 @@ class Quarantined : public StateLossCase {
     wire::Envelope envelope;
     wire::Introduction body;
     if (!envelope.ParseFromString(frame) || envelope.kind() == wire::KIND_STATE) return;
+    wire::TrustedSiteMessage to_executor;
+    if (envelope.kind() == wire::KIND_TRUSTED_SITE &&
+        to_executor.ParseFromString(envelope.body()) &&
+        to_executor.position().reads() == wire::READS_OUTDATED) {
+      return;
+    }
     if (envelope.kind() == wire::KIND_INTRODUCTION && body.ParseFromString(envelope.body()) &&
         (body.has_quarantine_question() || body.has_quarantine_answer())) {
       return;

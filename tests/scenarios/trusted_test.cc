@@ -206,6 +206,8 @@ TEST_F(TrustedSite, AnExecutorThatLagsFollowsARaisedClusterVersion) {
   world_->inject(Crash{{0, 4}});
   world_->inject(Pause{{0, 2}});
   world_->inject(Upgrade{});
+  world_->run_for(1s);
+  world_->inject(DeclareGone{0, 2});
   order_more(20 * kWideInterval);
   world_->inject(Restart{{0, 4}});
   world_->inject(Crash{{0, 5}});

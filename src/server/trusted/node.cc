@@ -56,7 +56,7 @@ class Node final : public replica::Server {
   Sequence ordered() const { return table_.executed(); }  // in this epoch
   void start_ordering();
   void step_while_stopped(const replica::Input& input);
-  void forbid_reads(ServerId from, const verify::Inbound& message, wire::Reads reason);
+  void forbid_reads(ServerId executor, wire::Reads reason);
   void on_server_message(ServerId from, const verify::Inbound& message);
   void on_report(ServerIndex from, const verify::Reported& in);
   void on_client_message(step::ConnectionId connection, const verify::ClientInbound& message);
@@ -130,6 +130,10 @@ step::Output Node::start() try {
   upgrade_.start();
   quarantine_.start();
   if (!quarantine_.holds()) start_ordering();
+  for (ServerIndex member = 0; member < epoch_.site().members(); ++member) {
+    if (!quarantine_.is_contradicted() || !epoch_.site().is_executor(member)) continue;
+    forbid_reads(box_.in_site(member), wire::READS_OUTDATED);
+  }
   exchange_.start();
   return finish_step();
 } catch (const step::UnusableSnapshot& failure) {
@@ -180,19 +184,19 @@ void Node::step_while_stopped(const replica::Input& input) {
     if (in != nullptr && in->body.has_digest_question()) {
       forks_.on_question(server->from, in->body.digest_question());
     }
-    forbid_reads(server->from, *server->message, wire::READS_STOPPED);
+    if (!std::holds_alternative<verify::Reported>(*server->message)) return;
+    forbid_reads(server->from, wire::READS_STOPPED);
   } else if (const auto* client = std::get_if<replica::FromClient>(&input)) {
     const auto* request = std::get_if<wire::StatusRequest>(&*client->message);
     if (request != nullptr) box_.tell_status(client->connection, request->id(), status());
   }
 }
 
-// A node that runs no ordering tells an executor only in answer to its report.
-void Node::forbid_reads(ServerId from, const verify::Inbound& message, wire::Reads reason) {
-  if (!std::holds_alternative<verify::Reported>(message)) return;
+// A node that runs no ordering has no timer for this, and repeats it in answer to each report.
+void Node::forbid_reads(ServerId executor, wire::Reads reason) {
   wire::TrustedSiteMessage answer;
   answer.mutable_position()->set_reads(reason);
-  box_.send({from}, wire::KIND_TRUSTED_SITE, answer);
+  box_.send({executor}, wire::KIND_TRUSTED_SITE, answer);
 }
 
 void Node::on_server_message(ServerId from, const verify::Inbound& message) {
@@ -200,7 +204,9 @@ void Node::on_server_message(ServerId from, const verify::Inbound& message) {
   if (!upgrade_.admits(from)) return;
   const ordering::Ordering* running = has_started_ ? &ordering_ : nullptr;
   if (quarantine_.on_message(from, message, running, table_.change().ended_at() > 0)) return;
-  if (quarantine_.is_contradicted()) return forbid_reads(from, message, wire::READS_OUTDATED);
+  if (quarantine_.is_contradicted() && std::holds_alternative<verify::Reported>(message)) {
+    return forbid_reads(from, wire::READS_OUTDATED);
+  }
   if (!has_started_) return;
   const Overloaded take{
       [&](const verify::Reported& in) { on_report(from.server, in); },

@@ -292,8 +292,9 @@ void Reconfigurer::finish(const wire::AllReady& ready, bool is_early) {
 
 bool Reconfigurer::may_be_absent(const epochs::Member& member) const {
   if (world_.chain().current().has_member(member.key)) return true;
-  return exemptions::joining_server_may_be_absent(
-      !world_.disk_faults().has_no_faulty_server(member.id.site));
+  // An operator who wants a particular change waits for the servers that it adds.
+  return draws_ && exemptions::joining_server_may_be_absent(
+                       !world_.disk_faults().has_no_faulty_server(member.id.site));
 }
 
 // It keeps the pending change, and lists these members as absent in the step that finishes it.

@@ -99,6 +99,9 @@ TEST(NeededConfirmation, IsNotReplacedByARecoveryWhileFewerVote) {
   EXPECT_EQ(site.state(4), State::kAsking);
   site.declare_gone(3, 0);
   site.tick(4);
+  EXPECT_EQ(site.state(4), State::kAsking) << "it has not yet waited beside a quorum";
+  site.lose_patience(4);
+  site.tick(4);
   EXPECT_EQ(site.state(4), State::kLearning);
 }
 
