@@ -314,6 +314,9 @@ class MechanismDraw {
     const Duration at = some_moment();
     run_.episodes.push_back({at, at, false, Upgrade{}});
     if (options_.faults.storms) draw_troubled_upgrade(run_, options_, at);
+    run_.config.has_opening_batch = run_.config.wide == WideProtocol::kSteward &&
+                                    begins_with(Feature::kOpeningBatch) &&
+                                    chosen("an opening batch", 2);
   }
 
   void draw_outages() {
