@@ -74,7 +74,9 @@ TEST_F(PostponedBatches, BlameNobodyAtAChangeAndEndWithTheLoad) {
     config.topology.wide.latency = 300ms;
     begin(config, with_users(24));
     (void)take_probe_counts();
-    run(6s);
+    // At some moments, the switch loses a message to a node that has not entered the next epoch
+    // yet. Its link is rightly charged for the repeat, which is not the subject here.
+    run(6600ms);
     EXPECT_GT(take_probe_counts().at("leader spaces its proposals"), 0U);
     expect_calm();
 
