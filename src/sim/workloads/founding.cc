@@ -28,6 +28,15 @@ bool have_same_tickets(const wire::Founding& one, const wire::Founding& other) {
   return std::ranges::equal(one.tickets(), other.tickets(), {}, bytes, bytes);
 }
 
+FaultPlan draw_late_starts(const std::vector<epochs::Member>& voters, Random& random) {
+  FaultPlan late;
+  for (const epochs::Member& voter : voters) {
+    if (random.below(voters.size()) != 0) continue;
+    late.episodes.push_back({0s, random.between(0s, kLongestLateStart), false, Crash{voter.id}});
+  }
+  return late;
+}
+
 }  // namespace
 
 // --- FoundingCommand
@@ -141,12 +150,7 @@ Founders::Founders(World& world, Random random)
 
 void Founders::found() {
   const std::vector<epochs::Member> voters = first_voters(world_);
-  FaultPlan late;
-  for (const epochs::Member& voter : voters) {
-    if (random_.below(voters.size()) != 0) continue;
-    late.episodes.push_back({0s, random_.between(0s, kLongestLateStart), false, Crash{voter.id}});
-  }
-  world_.faults().schedule(late);
+  world_.faults().schedule(draw_late_starts(voters, random_));
   // The other stores then need the list from the first one that has it.
   const bool is_abandoned = random_.below(3) == 0;
   const Duration end = world_.now() + kLongestFounding;
