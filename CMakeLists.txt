@@ -1,9 +1,17 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(steward VERSION 0.6.0 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Steward needs g++ 16, but ${CMAKE_CXX_COMPILER} is "
+    "${CMAKE_CXX_COMPILER_VERSION}. Remove the build directory and name another compiler in CXX. "
+    "docs/systems.md says where to get one.")
+endif()
+
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# No file imports a module, and scanning for imports would preprocess each file once more.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(STEWARD_SANITIZE "" CACHE STRING "Sanitizers to build with, as for -fsanitize=")
 set(STEWARD_TESTS ${PROJECT_IS_TOP_LEVEL} CACHE STRING
   "Build tests and benchmarks: ON, OFF, or AUTO to build them if their libraries are installed")

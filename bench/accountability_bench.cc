@@ -32,14 +32,14 @@ Slices shape_of(const State& state) {
 }
 
 // Drawn beforehand: what is measured is the graph, not the generator.
-const std::vector<Node>& dependencies_of(const Slices& shape) {
+const std::vector<Node>& dependencies_of(Slices shape) {
   static std::map<Slices, std::vector<Node>> drawn;
   std::vector<Node>& out = drawn[shape];
   if (out.empty()) out = studies::draw_dependencies(shape);
   return out;
 }
 
-const Graph& graph_of(const Slices& shape) {
+const Graph& graph_of(Slices shape) {
   static std::map<Slices, Graph> graphs;
   auto found = graphs.find(shape);
   if (found == graphs.end()) {

@@ -6,11 +6,6 @@ if(DEFINED ENV{STEWARD_CONDA})
   list(APPEND CMAKE_IGNORE_PREFIX_PATH / /usr /usr/local)
 endif()
 
-# CMake's module for Boost also finds headers that come without a package, as conda-forge's do.
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 OLD)
-endif()
-
 # Each of these three adds the name to `_missing` if it finds nothing.
 macro(_steward_package name)
   find_package(${name} ${ARGN} QUIET)
@@ -64,7 +59,7 @@ endif()
 if(NOT TARGET protobuf::protoc)
   list(APPEND _missing protoc)
 endif()
-_steward_package(Boost 1.81)
+_steward_package(Boost 1.81 CONFIG)
 _steward_module(icu icu-i18n)
 _steward_module(icu_common icu-uc)
 _steward_module(liblz4 liblz4)

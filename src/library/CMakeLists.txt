@@ -19,7 +19,7 @@ function(steward_shared name file)
   add_library(steward::${name} ALIAS ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name} OUTPUT_NAME ${file}
     SOVERSION ${soversion} INSTALL_RPATH "$ORIGIN")
-  target_compile_features(${target} INTERFACE cxx_std_20)
+  target_compile_features(${target} INTERFACE cxx_std_23)
   target_include_directories(${target} SYSTEM INTERFACE
     $<BUILD_INTERFACE:${public}> $<INSTALL_INTERFACE:include>)
   target_link_options(${target} PRIVATE

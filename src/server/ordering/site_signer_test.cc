@@ -29,7 +29,7 @@ TEST_F(SiteSignerTest, AsksForSharesUntilAQuorumCompletesTheSignature) {
   signer_.on_timer();
   EXPECT_EQ(take_sent(wire::KIND_SHARE_REQUEST).size(), 1U);
   add_peers_shares(body_of<wire::Share>(share));
-  EXPECT_EQ(run_jobs(), std::vector<site::StatementId>{7});
+  EXPECT_EQ(run_jobs(), std::vector<site::StatementId>{7U});
   box_.output() = {};
   signer_.finish_step();
   EXPECT_TRUE(box_.output().timers.empty());

@@ -18,7 +18,7 @@ constexpr std::uint64_t kPricePerMapLevel = 3;
 
 void match_infixes(const WildShape& shape, const MembersByTail& tails, BytesView text,
                    std::uint64_t& work, MatchingMembers& matches) {
-  const std::uint64_t levels = std::bit_width(tails.size() / 2);
+  const auto levels = static_cast<std::uint64_t>(std::bit_width(tails.size() / 2));
   work += text.size() * (shape.tail_size + 2 + kPricePerMapLevel * levels);
   std::set<BytesView> seen;
   for (std::size_t at = 0; at + shape.tail_size <= text.size(); ++at) {
