@@ -22,9 +22,9 @@ bool is_outvoted(const wire::StatusReply& status) {
 
 // A new epoch would not help a server that merely lacks peers to answer it, and would make an
 // outvoted server discard its data.
-bool is_overdue(const wire::StatusReply& status, bool does_site_work) {
+bool is_overdue(const wire::StatusReply& status, bool has_its_peers) {
   const Duration silent = duration_of(status, runtime::counters::kNotVotingMs);
-  if (!does_site_work || is_outvoted(status)) return false;
+  if (!has_its_peers || is_outvoted(status)) return false;
   if (runtime::is_recovering(status)) return silent >= kLongestLearning;
   return (status.has_quarantine() || runtime::awaits_confirmation(status)) &&
          silent >= kLongestAsking;
@@ -46,7 +46,15 @@ SiteVoters sort_voters(const ClusterConfig& config, const Statuses& voters, Site
       continue;
     }
     if (runtime::is_unadmitted(status->second)) sorted.unadmitted.insert(id);
-    if (is_overdue(status->second, does_site_work)) sorted.overdue.insert(id);
+  }
+  // Old copies that too few peers refuse can neither vote nor recover, and keep a recovering server
+  // from its quorum. Under Paxos, `steward gone` ends such a wait.
+  const bool is_deadlocked =
+      config.sites[site].quorums().byzantine && sorted.absent.empty() && !sorted.unadmitted.empty();
+  for (const auto& [id, status] : voters) {
+    if (id.site == site && is_overdue(status, does_site_work || is_deadlocked)) {
+      sorted.overdue.insert(id);
+    }
   }
   return sorted;
 }

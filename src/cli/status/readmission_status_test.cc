@@ -135,6 +135,17 @@ TEST(ReadmissionStatus, AServerThatAWorkingSiteNeverConfirmsNeedsIt) {
   EXPECT_FALSE(cluster.says("readmit")) << "it only lacks its peers";
 }
 
+TEST(ReadmissionStatus, TwoCopiesThatWaitBesideARecoveryNeedTheCommand) {
+  ConnectedSites cluster;
+  for (const ServerIndex copy : {0U, 1U}) {
+    cluster.statuses[{1, copy}].set_silent("asks the others of its site whether they know better");
+    wire::add_counter(cluster.statuses[{1, copy}], runtime::counters::kNotVotingMs, 40'000);
+  }
+  EXPECT_FALSE(cluster.says("readmit")) << "nothing shows a loss, so the network may be at fault";
+  cluster.statuses[{1, 3}].set_silent("has forgotten what it promised, and learns");
+  EXPECT_TRUE(cluster.says(kReadmitB));
+}
+
 TEST(ReadmissionStatus, NoReadmissionIsOfferedThatNobodyCouldOrder) {
   ConnectedSites cluster;
   cluster.stop_site(2);

@@ -114,10 +114,13 @@ void Readmitter::readmit_if_advised(SiteId site, const Statuses& statuses) {
   const Quorums quorums = now.config.sites[site].quorums();
   std::uint32_t unadmitted = 0;
   std::uint32_t contradicted = 0;
+  std::uint32_t voting = 0;
   bool is_beyond_peers = false;
   for (const auto& [id, status] : statuses) {
     if (id.site != site) continue;
-    if (!is_admitted(world_.cluster().host(now.member(id).key).disk().image())) ++unadmitted;
+    Machine& host = world_.cluster().host(now.member(id).key);
+    if (!is_admitted(host.disk().image())) ++unadmitted;
+    if (host.server().voting()) ++voting;
     if (status.site_silence() == wire::SITE_LEARNS) ++contradicted;
     is_beyond_peers =
         is_beyond_peers || replica::waits_for_readmission(status.quarantine().reason());
@@ -130,7 +133,9 @@ void Readmitter::readmit_if_advised(SiteId site, const Statuses& statuses) {
   }
   const bool is_advised = is_beyond_peers || contradicted >= quorums.one_correct() ||
                           unadmitted + quorums.quorum() > quorums.peers;
-  const bool may_be_overdue = unadmitted > 0 && disks.is_site_in_quarantine(site);
+  const bool is_deadlocked = quorums.byzantine && disks.is_lost(site) && voting < quorums.quorum();
+  const bool may_be_overdue =
+      unadmitted > 0 && (is_deadlocked || disks.is_site_in_quarantine(site));
   int& reports = reports_[site];
   reports = disks.may_need_readmission(site) && (is_advised || may_be_overdue) ? reports + 1 : 0;
   if (reports < (is_advised ? kReportsBeforeCommand : kReportsUntilOverdue) ||
