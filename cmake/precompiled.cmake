@@ -22,7 +22,7 @@ function(steward_headers target set)
   endif()
   target_precompile_headers(${target} REUSE_FROM steward_headers_${set})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # g++ 12 then takes `string + "text"` for these; the sanitizers see the real ones.
+    # g++ has raised these falsely for `string + "text"`; the sanitizers see the real ones.
     target_compile_options(${target} PRIVATE
       -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow)
   endif()

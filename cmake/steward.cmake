@@ -51,7 +51,7 @@ if(_jemalloc_is_complete AND NOT STEWARD_SANITIZE AND NOT STEWARD_FUZZ)
     $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:${STEWARD_JEMALLOC_LIBRARY}>)
 endif()
 
-# With g++ 14, -O2 implies two options for x86, and a precompiled header is ignored unless its users
+# Since g++ 14, -O2 implies two options for x86, and a precompiled header is ignored unless its users
 # agree on them.
 include(CheckCXXCompilerFlag)
 check_cxx_compiler_flag(-munroll-only-small-loops STEWARD_HAS_SMALL_LOOPS)

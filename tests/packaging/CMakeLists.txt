@@ -1,5 +1,5 @@
 # A user's project: no part of Steward's build. It finds Steward installed, or fetches it from FROM_GIT.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(user LANGUAGES CXX)
 
 if(FROM_GIT)

@@ -9,7 +9,7 @@ steward_test(redis_differential SOURCES differential_test.cc later_commands_test
     *.RepliesInScripts/3)
 target_compile_definitions(redis_differential_test PRIVATE
   STEWARD_FORMS="${CMAKE_CURRENT_SOURCE_DIR}/forms")
-# What g++ 12 believes of <regex> when it optimises little.
+# g++ has raised this falsely in <regex> when it optimises little.
 target_compile_options(redis_differential_test PRIVATE -Wno-maybe-uninitialized)
 steward_test(redis_gateway SOURCES gateway_test.cc locked_gateway_test.cc followers_test.cc
     ${PROJECT_SOURCE_DIR}/src/library/watches.cc

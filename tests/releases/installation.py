@@ -34,7 +34,7 @@ class Installation:
     def compile(self, name: str, directory: str) -> str:
         """Compiles NAME.cc of this folder against the client library, and returns the program."""
         program = str(Path(directory) / name)
-        subprocess.run(["g++", "-std=c++20", "-pthread", f"-I{self.headers}", HERE / f"{name}.cc",
+        subprocess.run(["g++", "-std=c++23", "-pthread", f"-I{self.headers}", HERE / f"{name}.cc",
                         "-o", program, f"-L{self.libraries}",
                         f"-Wl,--enable-new-dtags,-rpath,{self.libraries}", "-lsteward"], check=True)
         return program

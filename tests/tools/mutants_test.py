@@ -6,7 +6,7 @@ import unittest
 from mock_project import MockProject
 
 FILES = {
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
 project(mock CXX)
 include_directories(include)
 add_library(rules src/sum.cc src/limit.cc)

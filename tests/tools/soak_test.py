@@ -8,7 +8,7 @@ from mock_project import MockProject
 
 PATIENCE_S = 120
 FILES = {
-    "CMakeLists.txt": f"""cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": f"""cmake_minimum_required(VERSION 4.4)
 project(mock C)
 enable_testing()
 add_library(shared SHARED src/shared.c)

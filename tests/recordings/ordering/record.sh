@@ -9,7 +9,7 @@ build=$1/build/release
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 # shellcheck disable=SC2046
-"${CXX:-g++}" -std=c++20 -I"$1/include" -I"$1/src" -isystem "$build/generated" \
+"${CXX:-g++}" -std=c++23 -I"$1/include" -I"$1/src" -isystem "$build/generated" \
   "$here/record.cc" "$here/recording.cc" -o "$work/record" \
   -Wl,--start-group $(find "$build" -name 'libsteward_*.a') -Wl,--end-group \
   $(pkg-config --cflags --libs protobuf-lite libsodium libcrypto libzstd fmt spdlog tomlplusplus gtest)
