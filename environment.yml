@@ -6,11 +6,12 @@ channels:
   - nodefaults
 dependencies:
   # Tools. Node.js brings npm, which fetches blst.
-  - clang
-  - clangxx
-  - cmake >=3.25
+  - clang >=22
+  - clangxx >=22
+  - cmake >=4.4
+  - gxx >=16  # Clang uses its C++ library.
   - ninja
-  - nodejs
+  - nodejs >=26
   - patch
   - pkg-config
   - python >=3.11
@@ -19,7 +20,7 @@ dependencies:
   - expat
   - fmt
   - icu
-  - libboost-headers >=1.81
+  - libboost-devel >=1.81  # libboost-headers lacks the CMake package.
   - libprotobuf
   - libsodium
   - lz4-c

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Builds the replay for arm64, and compares it with the recorded digests under emulation.
 
-It needs Debian with g++-aarch64-linux-gnu, qemu-user and mmdebstrap. The first run downloads the
-arm64 libraries and unpacks them into build/systems, so the machine's own packages do not change.
+It needs `tools/setup --arm64` and micromamba. Debian has no g++ 16 for arm64, so clang compiles
+against the C++ library of GCC 16 from conda-forge. The first run downloads the arm64 libraries and
+unpacks them into build/systems, so the machine's own packages do not change.
 CMAKE_BUILD_PARALLEL_LEVEL limits the number of compilers.
 """
 
@@ -19,7 +20,8 @@ from pathlib import Path
 SOURCE = Path(__file__).resolve().parents[2]
 PLACE = SOURCE / "build" / "systems"
 TRIPLET = "aarch64-linux-gnu"
-PACKAGE_OF_TOOL = {f"{TRIPLET}-g++": f"g++-{TRIPLET}", "qemu-aarch64": "qemu-user",
+PACKAGE_OF_TOOL = {"clang++-22": "clang-22", f"{TRIPLET}-ld": f"binutils-{TRIPLET}",
+                   "qemu-aarch64": "qemu-user", "micromamba": "micromamba",
                    "mmdebstrap": "mmdebstrap", "protoc": "protobuf-compiler"}
 # The replay links only some of these, but CMake looks for all of them.
 LIBRARIES = ["libcli11-dev", "libexpat1-dev", "libfmt-dev", "libjemalloc-dev", "liblz4-dev",
@@ -69,16 +71,29 @@ def sysroot() -> Path:
     return draft.rename(root)
 
 
-def build(root: Path, level: str) -> Path:
-    directory = PLACE / f"{root.name}-O{level}"
+def gcc_libraries() -> Path:
+    """Returns the folder with the headers and the runtime of GCC for arm64."""
+    prefix = PLACE / "arm64-gcc16"
+    pattern = "lib/gcc/aarch64-*/16.*/libstdc++.so"
+    if not any(prefix.glob(pattern)):
+        run("micromamba", "create", "--yes", "--override-channels", "--channel", "conda-forge",
+            "--prefix", prefix, "--no-deps", "libgcc-devel_linux-aarch64=16",
+            "libstdcxx-devel_linux-aarch64=16")
+    return next(prefix.glob(pattern)).parent
+
+
+def build(root: Path, gcc: Path, level: str) -> Path:
+    directory = PLACE / f"{root.name}-clang-O{level}"
     print(f"The replay is being built in {directory}.", flush=True)
     settings = {
         "CMAKE_SYSTEM_NAME": "Linux",
         "CMAKE_SYSTEM_PROCESSOR": "aarch64",
         "CMAKE_SYSROOT": root,
-        "CMAKE_C_COMPILER": f"{TRIPLET}-gcc",
-        "CMAKE_CXX_COMPILER": f"{TRIPLET}-g++",
-        "CMAKE_CXX_FLAGS": f"-O{level}",
+        "CMAKE_C_COMPILER": "clang-22",
+        "CMAKE_CXX_COMPILER": "clang++-22",
+        **{f"CMAKE_{language}_COMPILER_TARGET": TRIPLET for language in ("ASM", "C", "CXX")},
+        "CMAKE_C_FLAGS": f"--gcc-install-dir={gcc}",
+        "CMAKE_CXX_FLAGS": f"--gcc-install-dir={gcc} -O{level}",
         "CMAKE_DISABLE_PRECOMPILE_HEADERS": "ON",
         "CMAKE_FIND_ROOT_PATH_MODE_PROGRAM": "NEVER",
         **{f"CMAKE_FIND_ROOT_PATH_MODE_{kind}": "ONLY" for kind in ("INCLUDE", "LIBRARY", "PACKAGE")},
@@ -100,8 +115,9 @@ def main() -> int:
     level = parser.parse_args().level
     if missing := [package for tool, package in PACKAGE_OF_TOOL.items() if not shutil.which(tool)]:
         sys.exit(f"Please install {', '.join(missing)}.")
-    root = sysroot()
-    command = ["qemu-aarch64", "-L", str(root), str(build(root, level))]
+    root, gcc = sysroot(), gcc_libraries()
+    command = ["qemu-aarch64", "-L", str(root), "-E", f"LD_LIBRARY_PATH={gcc}",
+               str(build(root, gcc, level))]
     print(shlex.join(command), flush=True)
     return subprocess.run(command, check=False).returncode
 

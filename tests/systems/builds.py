@@ -1,8 +1,8 @@
-"""Builds and tries Steward on other systems, as a new user would. It needs root.
+"""Builds and tries Steward on other systems, as a new user would. It needs root and micromamba.
 
-  debian13   ./demo, ./test and tools/package in a bare Debian 13
+  debian13   ./demo, ./test and tools/package in a bare Debian 13, with tools/toolchain
   conda      ./demo and the replay with clang and the packages of environment.yml, as an ordinary
-             user in a bare Debian 12 without a network; it needs micromamba
+             user in a bare Debian 12 without a network
 
 Each leaves its program as build/systems/steward-NAME, for mixed.py. The root is kept, so that the
 next run compiles only what has changed. `tools/soak mixed` first brings both programs up to date.
@@ -57,16 +57,21 @@ def offer_program(name: str, *command: str | Path) -> None:
 
 def try_debian13() -> None:
     root = prepare_root("debian13", roots.DEBIAN_13, "*blst*.tgz")
+    toolchain = PLACE / "debian13"
+    if not (toolchain / "bin/g++").exists():
+        subprocess.run([SOURCE / "tools/toolchain", toolchain], check=True)
     roots.run(root, f"""
         cd /{CHECKOUT}
+        PATH={toolchain}/bin:$PATH
         ./demo
         ./test
-        if command -v npm clang-format mypy lintian; then echo "That was not needed."; exit 1; fi
+        if command -v /usr/bin/npm clang-format mypy lintian; then echo "That was not needed."; exit 1; fi
         tools/package
         apt-get install --simulate ./build/packages/*.deb > /dev/null
-        """, online=True)
+        """, binds={toolchain: f"{toolchain}:ro"}, online=True)
     loader = next(root.glob("usr/lib/*-linux-gnu/ld-linux-*"))
-    offer_program("debian13", loader, "--library-path", loader.parent, root / PROGRAM)
+    offer_program("debian13", loader, "--library-path", f"{toolchain}/gcc/lib:{loader.parent}",
+                  root / PROGRAM)
 
 
 def try_conda() -> None:
