@@ -14,6 +14,8 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 # These must match the loader and the name services of the machine that runs the programs.
 GLIBC = re.compile(r"(ld-linux.*|ld64|lib(c|m|mvec|dl|rt|pthread|resolv|util|anl))\.so\.\d+")
+# These come with the compiler, which need not be a package of the system.
+GCC_RUNTIME = {"lib/libstdc++.so.6", "lib/libgcc_s.so.1"}
 # Code from these headers is compiled into the programs, so ldd need not show their libraries.
 HEADERS = {"Boost": "boost/version.hpp", "CLI11": "CLI/CLI.hpp", "glibc": "stdio.h",
            "nlohmann/json": "nlohmann/json.hpp", "toml++": "toml++/toml.h"}
@@ -48,14 +50,28 @@ def add_libraries(tree: Path) -> dict[str, Path]:
     return {f"lib/{name}": path for name, path in libraries.items()}
 
 
-def package_of(path: Path) -> str:
+def package_of(path: Path) -> str | None:
     # Debian 12 lists some files of /usr/lib under /lib.
     found = subprocess.run(["dpkg-query", "--search", str(path), str(path).removeprefix("/usr")],
                            capture_output=True, encoding="utf-8").stdout
     owner = re.search(r"^([^\s,]+)(, \S+)*: /", found, re.MULTILINE)
-    if not owner:
-        sys.exit(f"package: {path} belongs to no package, so its licence is unknown")
-    return owner[1]
+    return owner[1] if owner else None
+
+
+def source_of(part: str, path: Path) -> tuple[str, str, Path]:
+    """Returns the name and the version of the part's source, and the file with its licence."""
+    if owner := package_of(path):
+        package, source, version = output_of(
+            "dpkg-query", "--show", "--showformat=${Package} ${source:Package} ${source:Version}",
+            owner).split()
+        return source, version, Path("/usr/share/doc", package, "copyright")
+    if part in GCC_RUNTIME:
+        # GCC compiles its own runtime, so the newest compiler that the file names is its release.
+        versions = re.findall(r"GCC: \(.*\) ([\d.]+)", output_of("readelf", "-p", ".comment", path))
+        if versions:
+            newest = max(versions, key=lambda version: int(version.split(".")[0]))
+            return "gcc", newest, HERE.parent / "gcc-runtime.txt"
+    sys.exit(f"package: {path} belongs to no package, so its source and licence are unknown")
 
 
 def add_licences(tree: Path, origins: dict[str, Path]) -> str:
@@ -65,10 +81,8 @@ def add_licences(tree: Path, origins: dict[str, Path]) -> str:
     shutil.copyfile(HERE.parent / "debian/copyright", folder / "steward")
     rows = [f"    {'Part':38} NAME=VERSION"]
     for part, path in origins.items():
-        package, source, version = output_of(
-            "dpkg-query", "--show", "--showformat=${Package} ${source:Package} ${source:Version}",
-            package_of(path)).split()
-        shutil.copyfile(f"/usr/share/doc/{package}/copyright", folder / source)
+        source, version, licence = source_of(part, path)
+        shutil.copyfile(licence, folder / source)
         rows.append(f"    {part:38} {source}={version}")
     return "\n".join(rows)
 
