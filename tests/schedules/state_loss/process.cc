@@ -14,9 +14,12 @@ using ordering::Confirmation;
 using ordering::Readmission;
 using Memory = ordering::Ordering::Memory;
 
-// Readmission asks every 100 ms. So many rounds exceed this patience, and make a site silent.
-constexpr Duration kPatience = 300ms;
+// Readmission asks every 100 ms, and counts only the rounds in which a quorum has answered. No
+// answer comes during a wait, so its first round has to use up the patience. All its rounds
+// together make a site silent.
+constexpr Duration kPatience = 100ms;
 constexpr unsigned kRoundsOfWait = 8;
+constexpr const char* kVoterOfRound = "round";  // Readmission forgets such a peer in each round.
 
 template <class... Numbers>
 std::string join(Numbers... numbers) {
@@ -215,7 +218,9 @@ void Process::on_hello_answer(ServerIndex from, const verify::Introduced& in) {
   } else if (is_witness) {
     of_peers_.insert(join(from));
   } else if (phase() == Phase::kAsking && !answer.learns()) {
-    of_peers_.insert(join(from, answer.votes() && site.knowers() > site.quorum()));
+    const bool may_tire = answer.votes() && site.knowers() > site.quorum();
+    of_peers_.insert(join(from, may_tire));
+    if (may_tire) of_peers_.insert(kVoterOfRound + join(from));
   }
   Actions actions;
   readmission_->receive(from, in, standing(log_.known.sequence + 1), actions);
@@ -255,6 +260,7 @@ void Process::wait() {
     readmission_->on_timer(actions);
     start_wait_->on_timer();
   }
+  std::erase_if(of_peers_, [](const std::string& note) { return note.starts_with(kVoterOfRound); });
   has_waited_ = true;
   perform(actions);
   finish_step();
