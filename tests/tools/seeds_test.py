@@ -81,12 +81,12 @@ class Seeds(unittest.TestCase):
     def test_a_run_of_a_known_gap_must_fail_with_its_own_verdict(self):
         entry = '[[run]]\nsim = ""\nseed = 2\nfailure = "{}"\ngap = "{}"\n'
         listed = self.place / "failed.toml"
-        listed.write_text(entry.format("agreement:", "An undeclared restore can fork history"))
+        listed.write_text(entry.format("agreement:", "Some losses of state"))
         self.assertIn("still shows the known gap", self.seeds("--count 0", 0, {2: "fail"}))
         self.assertIn("no longer shows the gap", self.seeds("--count 0", 1))
         self.assertIn("seed 2 failed: abort", self.seeds("--count 0", 1, {2: "grow"}))
-        for wrong in (("agreement:", "No such gap"), ("", "An undeclared"),
-                      ("abort:", "An undeclared")):
+        for wrong in (("agreement:", "No such gap"), ("", "Some losses"),
+                      ("abort:", "Some losses")):
             listed.write_text(entry.format(*wrong))
             self.seeds("--count 0", 1, {2: "fail"})
             self.assertEqual(self.ran, [])
