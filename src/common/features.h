@@ -102,6 +102,9 @@ enum class Feature : std::uint8_t {
   kRequestedViewProof,
   kPlainStatus,
   kTickets,
+  kWriteWindows,
+  kReadBarriers,
+  kResultsOfProcesses,
   kCount,
 };
 
@@ -264,6 +267,11 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kTickets, 10,
      "The end of an epoch lists the stores and runs that may vote in the next one, which needs no "
      "opening batch."},
+    {Feature::kWriteWindows, 10,
+     "An update may have a window in agreed time, outside which it is refused."},
+    {Feature::kReadBarriers, 10, "An update may be a barrier, which does not reach the service."},
+    {Feature::kResultsOfProcesses, 10,
+     "Each process that uses a client key has its own room for results in the client table."},
 }};
 
 // New clusters begin with these rules, and servers serve clients under no others.

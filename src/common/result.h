@@ -20,6 +20,7 @@ enum class ErrorCode {
   kTooLarge,     // beyond a limit of wire/limits.h
   kUnhealthy,    // the cluster answered, and is not well
   kUnknown,      // it may have been done, or may be yet; whoever repeats it may do it twice
+  kOutsideWindow,  // The servers have refused a write for its time. Only a gateway meets this.
 };
 
 struct Error {

@@ -219,7 +219,7 @@ Status Links::Impl::add_peers(SiteId site) {
     if (!tls) return tls.error();
     peers_[id] = std::make_unique<Peer>(context_, id, Dialer::Target{address.host, address.port},
                                         *tls, options_, shaper, codec_, on_frame_, on_twin_,
-                                        callbacks_.on_refused);
+                                        callbacks_.on_refused, callbacks_.on_loss);
   }
   return {};
 }

@@ -91,6 +91,9 @@ struct LinksCallbacks {
   std::function<void(const Bytes& server, Bytes frame)> on_answer = {};  // to Links::ask
   // That server has refused this one's link. It is called for each attempt to connect.
   std::function<void(ServerId by)> on_refused = {};
+  // A server is lost when its connection has closed and the next attempt to connect has failed. It
+  // is called again when that server is connected.
+  std::function<void(ServerId, bool is_lost)> on_loss = {};
 };
 
 // These count from the start.

@@ -39,7 +39,7 @@ Duration emulated_round_trip(const LinksOptions& options, SiteId other) {
 Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
            std::shared_ptr<const TlsContext> tls, const LinksOptions& options,
            std::shared_ptr<Shaper> shaper, FrameCodec& codec, const OnFrame& on_frame,
-           const OnTwin& on_twin, const OnRefused& on_refused)
+           const OnTwin& on_twin, const OnRefused& on_refused, const OnLoss& on_loss)
     : id_(id),
       name_("server " + wire::server_label(options.config, *options.directory, id)),
       max_queue_bytes_(
@@ -54,6 +54,7 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
       on_frame_(on_frame),
       on_twin_(on_twin),
       on_refused_(on_refused),
+      on_loss_(on_loss),
       shaper_(std::move(shaper)),
       codec_(codec),
       dialer_(std::make_shared<Dialer>(context, std::move(target), std::move(tls),
@@ -185,6 +186,8 @@ void Peer::on_up(Connection& connection) {
   log::info("connected to {}", name_);
   connection.send(hello_);
   incoming_.prefer(connection.peer_process());
+  has_been_up_ = true;
+  if (std::exchange(is_lost_, false) && on_loss_) on_loss_(id_, false);
 }
 
 void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason) {
@@ -200,6 +203,8 @@ void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason
     log::warning("cannot connect to {}, trying on: {}", name_, reason);
   }
   if (on_refused_ && reason.starts_with(kRefused)) on_refused_(id_);
+  // A connection that is merely reset says nothing about the server.
+  if (!was_up && has_been_up_ && !std::exchange(is_lost_, true) && on_loss_) on_loss_(id_, true);
 }
 
 void Peer::on_frame(Bytes frame) {

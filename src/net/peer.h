@@ -25,14 +25,15 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   using OnFrame = std::function<void(ServerId from, Bytes frame)>;
   // It says that another server with our key is connected to it, from this address.
   using OnTwin = std::function<void(ServerId by, const std::string& address)>;
-  using OnRefused = std::function<void(ServerId by)>;  // It may be empty.
+  using OnRefused = std::function<void(ServerId by)>;          // It may be empty.
+  using OnLoss = std::function<void(ServerId, bool is_lost)>;  // So may this.
 
   // `shaper` is shared by the peers of one site; null for a link that is not shaped. `options`,
   // `codec` and the functions outlive this.
   Peer(asio::io_context& context, ServerId id, Dialer::Target target,
        std::shared_ptr<const TlsContext> tls, const LinksOptions& options,
        std::shared_ptr<Shaper> shaper, FrameCodec& codec, const OnFrame& on_frame,
-       const OnTwin& on_twin, const OnRefused& on_refused);
+       const OnTwin& on_twin, const OnRefused& on_refused, const OnLoss& on_loss);
   ~Peer();
 
   void start() { dialer_->start(); }
@@ -98,6 +99,7 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   const OnFrame& on_frame_;
   const OnTwin& on_twin_;
   const OnRefused& on_refused_;
+  const OnLoss& on_loss_;
   std::shared_ptr<Shaper> shaper_;
   FrameCodec& codec_;
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
@@ -112,6 +114,8 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   Assembly assembly_;
   LinkMeter meter_;
   bool failure_logged_ = false;
+  bool has_been_up_ = false;
+  bool is_lost_ = false;
   OccasionalLog log_;
 
   std::atomic<bool> connected_ = false;

@@ -17,6 +17,7 @@ int code_of(ErrorCode code) {
       return kExitBadInput;
     case ErrorCode::kUnavailable:
     case ErrorCode::kUnknown:
+    case ErrorCode::kOutsideWindow:
       return kExitNoConnection;
     case ErrorCode::kUnhealthy:
       return kExitUnhealthy;

@@ -68,7 +68,7 @@ inline constexpr metrics::Gauge kClock{{
     "This server's time of day when it last updated its metrics, in Unix time."}};
 inline constexpr metrics::Gauge kAgreedTime{{
     "agreed_time", kMilliseconds, "",
-    "The time by which keys expire, in Unix time. It stands still between deadlines."}};
+    "The time by which keys expire, in Unix time. It advances every second once clients write."}};
 inline constexpr metrics::Gauge kAgreedTimeLag{{
     "agreed_time_lag", kMilliseconds, "",
     "For how long a deadline has passed by this server's clock, but not by agreed time."}};

@@ -84,6 +84,7 @@ class Ordering {
   // The server is about to stop. If this returns true, a later step says when it has handed over.
   virtual bool hand_over() { return false; }
   virtual void move_lead(const wire::LeadRequest& /*request*/) {}
+  virtual void on_peer_loss(ServerId /*peer*/, bool /*is_lost*/) {}
 
   // --- The end of a step
 

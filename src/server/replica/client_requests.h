@@ -23,4 +23,13 @@ inline bool needs_newest_version(const verify::ClientInbound& request) {
          std::holds_alternative<verify::RefreshOrdered>(request);
 }
 
+// Gateways order barriers to find out whether a site works, so no client need be waiting for one.
+inline bool is_barrier(const verify::CheckedUpdate& checked) {
+  constexpr std::size_t kLargestBarrier = 192;
+  wire::SignedUpdate outer;
+  wire::Update update;
+  return checked.encoded.size() <= kLargestBarrier && outer.ParseFromString(checked.encoded) &&
+         update.ParseFromString(outer.update()) && update.is_barrier();
+}
+
 }  // namespace steward::replica

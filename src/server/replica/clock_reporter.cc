@@ -12,6 +12,7 @@ namespace {
 
 constexpr UnixMs kPatienceMs = ClockReporter::kPatience / 1ms;
 constexpr UnixMs kFarAheadMs = 10'000;  // A smaller error soon ceases to matter.
+constexpr UnixMs kTickMs = 1000;
 constexpr UnixMs kIntervalMs = ClockReporter::kInterval / 1ms;
 
 }  // namespace
@@ -31,7 +32,7 @@ ClockReporter::ClockReporter(const ordering::EpochConfig& epoch,
 // A reading far ahead of agreed time may be that of a wrong clock, which may be corrected any time.
 bool ClockReporter::may_have_work() const {
   const state::AgreedClock& agreed = execution_.clock();
-  return execution_.service().deadlines() != nullptr || owes_raise() ||
+  return agreed.ticks() || execution_.service().deadlines() != nullptr || owes_raise() ||
          execution_.service().unmoved_bytes() > 0 ||
          agreed.reading_of(key_) > agreed.now() + kFarAheadMs;
 }
@@ -80,17 +81,24 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
     probe<"clock reported to move old data to disk">();
     return clock;
   }
-  if (execution_.service().deadlines() == nullptr) return std::nullopt;
-  const BuiltInService& deadlines = *execution_.service().deadlines();
-  const bool has_backlog = deadlines.has_garbage() || deadlines.next_expiry(0) <= agreed;
-  if (has_backlog && causes_batches) {
+  const BuiltInService* deadlines = execution_.service().deadlines();
+  if (causes_batches && deadlines != nullptr &&
+      (deadlines->has_garbage() || deadlines->next_expiry(0) <= agreed)) {
     probe<"clock reported to remove expired keys">();
     return clock;
   }
-  const auto next =
-      deadlines.next_expiry(std::max({agreed, own, has_just_reported ? reported_ : 0}));
+  const auto next = next_deadline(std::max({agreed, own, has_just_reported ? reported_ : 0}));
   if (!next) return std::nullopt;
   return *next + (is_relied_on ? 0 : kPatienceMs);
+}
+
+// All servers tick at whole seconds, so that their reports share a batch.
+std::optional<UnixMs> ClockReporter::next_deadline(UnixMs after) const {
+  const BuiltInService* deadlines = execution_.service().deadlines();
+  const auto expiry = deadlines == nullptr ? std::nullopt : deadlines->next_expiry(after);
+  if (!execution_.clock().ticks()) return expiry;
+  const UnixMs tick = (after / kTickMs + 1) * kTickMs;
+  return std::min(tick, expiry.value_or(tick));
 }
 
 // A report that is overdue is repeated, because further ones would only lengthen a slow cluster's

@@ -1,7 +1,7 @@
-// Decides when this server reports its clock, so that agreed time passes the service's deadlines
-// (docs/protocols/time-and-scripts.md). Reports also drive an upgrade: one that names this
-// program's cluster version raises it, and further ones cause the batches that move old data to
-// disk. It does nothing while there is no such work. Not thread-safe.
+// Decides when this server reports its clock, so that agreed time passes the service's deadlines,
+// and each second once it ticks (docs/protocols/time-and-scripts.md). Reports also drive an
+// upgrade: one that names this program's cluster version raises it, and further ones cause the
+// batches that move old data to disk. It does nothing while there is no such work. Not thread-safe.
 #pragma once
 
 #include <array>
@@ -39,6 +39,7 @@ class ClockReporter {
  private:
   // The clock reading from which on a report is of use, if there is one.
   std::optional<UnixMs> due_at(UnixMs clock) const;
+  std::optional<UnixMs> next_deadline(UnixMs after) const;
   UnixMs lag_at(UnixMs clock) const;
   bool owes_raise() const { return upgrade_.owes_raise(execution_.rules()); }
   bool may_have_work() const;

@@ -305,6 +305,7 @@ step::Output WiredServer::step(Input input, Duration now) try {
       [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
       [&](Resting& in) { ordering_->throttle(std::move(in.clients), std::move(in.liable)); },
       [&](Leaving&) { box_.output().has_handed_over = !has_started_ || !ordering_->hand_over(); },
+      [&](PeerLoss& in) { ordering_->on_peer_loss(in.peer, in.is_lost); },
       [&](Answered& in) { on_initial_state(handover_.on_reply(in.member, in.reply)); }};
   std::visit(take, input);
   return finish_step();
@@ -397,7 +398,8 @@ void WiredServer::on_update(step::ConnectionId connection, const verify::Checked
     return box_.count(state::counters::kHeldBackByRestore);
   }
   execution_.prefetcher().expect(update.encoded);
-  answers_.asked(key, ordering_->submit(update));
+  const bool is_kept = ordering_->submit(update);
+  if (!is_barrier(update)) answers_.asked(key, is_kept);
 }
 
 void WiredServer::on_query(step::ConnectionId connection, const wire::Query& query) {

@@ -52,8 +52,13 @@ struct Answered {
 };
 // The host is about to stop the server, and waits a while for step::Output::has_handed_over.
 struct Leaving {};
-using Input =
-    std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting, Answered, Leaving>;
+// The connection to that server has closed and cannot be made again, or it is back.
+struct PeerLoss {
+  ServerId peer;
+  bool is_lost = false;
+};
+using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting, Answered,
+                           Leaving, PeerLoss>;
 
 class Server {
  public:

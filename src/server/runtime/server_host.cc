@@ -145,6 +145,9 @@ Status ServerHost::open_links() {
     on_answer(member, std::move(frame));
   };
   callbacks.on_refused = [this](ServerId by) { loop_.post([this, by] { on_refused(by); }); };
+  callbacks.on_loss = [this](ServerId peer, bool is_lost) {
+    loop_.post([this, peer, is_lost] { step(replica::PeerLoss{peer, is_lost}); });
+  };
   auto links = net::Links::start(links_options_of(options_, domain_), std::move(callbacks));
   if (!links) return links.error();
   links_ = std::move(*links);

@@ -73,6 +73,7 @@ PageChanges AgreedClock::collect() {
   wire::ClockPage page;
   page.set_now_ms(now_);
   page.set_reports(reports_);
+  page.set_ticks(ticks_);
   for (const auto& [server, clock] : readings_) {
     wire::ClockReading& reading = *page.add_readings();
     reading.set_server(server);
@@ -90,6 +91,7 @@ bool AgreedClock::load(const std::map<PageKey, Bytes>& pages) {
   readings_.clear();
   setters_.clear();
   reports_ = page.reports();
+  ticks_ = page.ticks();
   for (const wire::ClockReading& one : page.readings()) {
     readings_[one.server()] = one.clock_ms();
     if (one.is_relied_on()) setters_.insert(one.server());

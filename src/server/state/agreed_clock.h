@@ -34,8 +34,11 @@ class AgreedClock {
 
   // A report replaces the server's last one, also if that was later, so a clock can be corrected.
   void report(const Bytes& server, UnixMs clock);
+  // From now on the servers report every second (docs/protocols/windows.md#the-tick).
+  void start_ticking() { has_changed_ |= !std::exchange(ticks_, true); }
 
   UnixMs now() const { return now_; }
+  bool ticks() const { return ticks_; }
   UnixMs reading_of(const Bytes& server) const;  // 0 if it has made no report
   // Whether its reading was among those that last advanced the time. At first that is true of all.
   bool relies_on(const Bytes& server) const { return now_ == 0 || setters_.contains(server); }
@@ -50,6 +53,7 @@ class AgreedClock {
   std::set<Bytes> setters_;
   UnixMs now_ = 0;
   std::uint64_t reports_ = 0;
+  bool ticks_ = false;
   bool has_changed_ = false;
 };
 

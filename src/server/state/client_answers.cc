@@ -163,6 +163,7 @@ void ClientAnswers::answer(step::ConnectionId connection, const wire::Query& que
   if (wire::is_probe(query)) {
     reply->set_next_session(execution_.sessions().table().next_session(query.client()));
     reply->set_epoch(epoch_);
+    if (execution_.clock().ticks()) reply->set_agreed_ms(execution_.clock().now());
   } else {
     Bytes result = execution_.service().read(query.client(), query.payload(), query.packed());
     reply->set_result(query.in_brief() ? wire::brief_of(result) : std::move(result));

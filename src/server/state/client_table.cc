@@ -29,6 +29,26 @@ PageKey page_of(const Bytes& client, std::uint64_t session) {
 
 }  // namespace
 
+void ClientTable::Client::count(const Session& session) {
+  result_bytes += session.result.size();
+  if (!session.result.empty()) bytes_by_owner[session.owner] += session.result.size();
+}
+
+void ClientTable::Client::drop_result(Session& session) {
+  if (session.result.empty()) return;
+  result_bytes -= session.result.size();
+  const auto own = bytes_by_owner.find(session.owner);
+  own->second -= session.result.size();
+  if (own->second == 0) bytes_by_owner.erase(own);
+  Bytes().swap(session.result);  // A short one would inherit its memory.
+}
+
+std::size_t ClientTable::Client::bytes_of(const std::optional<Bytes>& owner) const {
+  if (!owner) return result_bytes;
+  const auto own = bytes_by_owner.find(*owner);
+  return own == bytes_by_owner.end() ? 0 : own->second;
+}
+
 ClientTable::Verdict ClientTable::judge(const site::UpdateKey& key) const {
   const Session* session = find(key.client, key.session);
   if (session == nullptr) {
@@ -53,13 +73,17 @@ void ClientTable::record(const site::UpdateKey& key, Sequence sequence, std::opt
     pages_[page_of(key.client, key.session)].insert({key.client, key.session});
   }
   Session& session = client.sessions[key.session];
-  client.result_bytes -= session.result.size();
-  Bytes().swap(session.result);  // a short one would inherit its memory
+  client.drop_result(session);
   const bool is_gone = !result;
   session = {key.timestamp, sequence, std::move(result).value_or(Bytes()), Bytes(owner), is_gone};
-  client.result_bytes += session.result.size();
-  if (!owner.empty()) forget_results(key.client, client);
-  while (client.result_bytes > limits::kMaxClientResultBytes && client.sessions.size() > 1) {
+  client.count(session);
+  const std::size_t most =
+      separates_owners_ ? limits::kMaxKeyResultBytes : limits::kMaxClientResultBytes;
+  if (!owner.empty() && client.result_bytes > limits::kMaxClientResultBytes) {
+    if (separates_owners_) forget_results(key.client, Bytes(owner), limits::kMaxClientResultBytes);
+    forget_results(key.client, std::nullopt, most);
+  }
+  while (client.result_bytes > most && client.sessions.size() > 1) {
     expire_oldest(key.client, client, key.session);
   }
   touch(key.client, key.session);
@@ -70,19 +94,21 @@ bool ClientTable::taken(const site::UpdateKey& key, BytesView owner) const {
   return session != nullptr && !session->owner.empty() && session->owner != owner;
 }
 
-void ClientTable::forget_results(const Bytes& name, Client& client) {
+void ClientTable::forget_results(const Bytes& name, const std::optional<Bytes>& owner,
+                                 std::size_t most) {
+  Client& client = clients_.at(name);
   for (const std::size_t above : {kLargeResultBytes, kSmallResultBytes}) {
-    if (client.result_bytes <= limits::kMaxClientResultBytes) return;
+    if (client.bytes_of(owner) <= most) return;
     std::vector<std::pair<Sequence, std::uint64_t>> by_age;
     for (const auto& [id, session] : client.sessions) {
-      if (session.result.size() > above) by_age.emplace_back(session.sequence, id);
+      const bool is_concerned = !owner || session.owner == *owner;
+      if (is_concerned && session.result.size() > above) by_age.emplace_back(session.sequence, id);
     }
     std::sort(by_age.begin(), by_age.end());
     for (const auto& [sequence, id] : by_age) {
-      if (client.result_bytes <= limits::kMaxClientResultBytes) return;
+      if (client.bytes_of(owner) <= most) return;
       Session& session = client.sessions.at(id);
-      client.result_bytes -= session.result.size();
-      Bytes().swap(session.result);
+      client.drop_result(session);
       session.result_gone = true;
       touch(name, id);
     }
@@ -104,7 +130,7 @@ void ClientTable::expire_oldest(const Bytes& name, Client& client, std::uint64_t
     client.others_executed_by = std::max(client.others_executed_by, forgotten->second.sequence);
     client.expired.erase(forgotten);
   }
-  client.result_bytes -= oldest->second.result.size();
+  client.drop_result(oldest->second);
   touch(name, oldest->first);
   dirty_.insert(kClientsPage);
   pages_[page_of(name, oldest->first)].erase({name, oldest->first});
@@ -154,6 +180,7 @@ void ClientTable::bound_pages() {
 void ClientTable::drop_results() {
   for (auto& [name, client] : clients_) {
     client.result_bytes = 0;
+    client.bytes_by_owner.clear();
     for (auto& [id, session] : client.sessions) {
       session = {session.timestamp, session.sequence, {}, std::move(session.owner), false};
     }
@@ -212,9 +239,10 @@ bool ClientTable::decode(PageKey key, const Bytes& content, Sequence sequence) {
     if (page_of(entry.client(), entry.session()) != key) return false;
     pages_[key].insert({entry.client(), entry.session()});
     Client& client = clients_[entry.client()];
-    client.result_bytes += entry.result().size();
-    client.sessions[entry.session()] = {entry.timestamp(), entry.sequence(), entry.result(),
-                                        entry.origin(), entry.result_gone()};
+    Session& session = client.sessions[entry.session()];
+    session = {entry.timestamp(), entry.sequence(), entry.result(), entry.origin(),
+               entry.result_gone()};
+    client.count(session);
   }
   return true;
 }

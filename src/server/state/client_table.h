@@ -4,7 +4,8 @@
 // Timestamps of a session are consecutive from 1. A client keeps at most
 // limits::kMaxSessionsPerClient sessions; more expires the one used longest ago, and sessions with
 // ids up to the highest expired one cannot be opened again, so an old update cannot come back to
-// life. Beyond limits::kMaxClientResultBytes large results are forgotten; below rules 3, sessions.
+// life. Large results are forgotten beyond limits::kMaxClientResultBytes for each process, and
+// beyond limits::kMaxKeyResultBytes in all. Below rules 3, whole sessions are.
 #pragma once
 
 #include <cstdint>
@@ -65,6 +66,8 @@ class ClientTable {
 
   // From now on no page exceeds its limit (Feature::kBoundedTablePages).
   void bound_pages();
+  // From now on each owner has its own room for results (Feature::kResultsOfProcesses).
+  void separate_owners() { separates_owners_ = true; }
   // Leaves the table that a trusted node has, and counts all its pages as changed.
   void drop_results();
   PageChanges collect();
@@ -83,17 +86,24 @@ class ClientTable {
     std::map<std::uint64_t, Last> expired;
     Sequence others_executed_by = 0;
     std::size_t result_bytes = 0;
+    std::map<Bytes, std::size_t> bytes_by_owner;  // No entry is 0.
+
+    void count(const Session& session);
+    void drop_result(Session& session);
+    std::size_t bytes_of(const std::optional<Bytes>& owner) const;
   };
 
   // Of all but `kept`.
   void expire_oldest(const Bytes& client, Client& state, std::uint64_t kept);
-  void forget_results(const Bytes& name, Client& client);
+  // It forgets those of one owner, or of all, until they take at most so many bytes.
+  void forget_results(const Bytes& name, const std::optional<Bytes>& owner, std::size_t most);
   void touch(const Bytes& client, std::uint64_t session);
   Bytes encode(PageKey key);
   bool decode(PageKey key, const Bytes& content, Sequence sequence);
 
   Limits limits_;
   bool bounds_pages_ = false;
+  bool separates_owners_ = false;
   std::map<Bytes, Client> clients_;
   std::map<PageKey, std::set<std::pair<Bytes, std::uint64_t>>> pages_;  // sessions by page
   std::set<PageKey> dirty_;

@@ -26,6 +26,29 @@ void update_pages(PlainPages& pages, const PageChanges& changes) {
   }
 }
 
+TEST(ClientTable, AProcessEvictsOnlyItsOwnResultsWhileTheKeyHasRoom) {
+  ClientTable table;
+  table.separate_owners();
+  const Bytes large(1 << 20, 'x');
+  std::uint64_t session = 1;
+  table.record(key(session, 1), session, large, "quiet");
+  const auto flood = [&](const Bytes& owner) {
+    for (int i = 0; i < 20; ++i) {
+      ++session;
+      table.record(key(session, 1), session, large, owner);
+    }
+  };
+  for (const char* owner : {"first", "second", "third"}) flood(owner);
+  EXPECT_EQ(table.find("alice", 1)->result, large);
+  EXPECT_TRUE(table.find("alice", 2)->result_gone);
+  PlainPages pages;
+  update_pages(pages, table.collect());
+  ASSERT_TRUE(table.load(pages, session));
+  flood("fourth");
+  EXPECT_TRUE(table.find("alice", 1)->result_gone) << "the key's room is bounded";
+  EXPECT_FALSE(table.find("alice", 21)->result_gone);
+}
+
 TEST(ClientTable, LargeResultsCostNeitherSessionsNorSmallerResults) {
   ClientTable table;
   table.record(key(1, 1), 1, "small", "me");

@@ -4,6 +4,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "wire/write_window.h"
 
 namespace steward::state {
 
@@ -65,16 +66,44 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   const UpdateKind kind = kind_of(update);
   if (kind == UpdateKind::kRestoreStep) return restore(update);
   if (!rules().has(Feature::kRestoreIntoEmptyStore)) restore_.abandon();
-  if (kind == UpdateKind::kForService) {
-    Bytes result = runner_.execute(update, signed_part, is_from_operator(update));
-    restore_.abandon_unless_empty(updates_of_clients(progress_, clock_));
-    return result;
-  }
+  if (kind == UpdateKind::kForService) return apply_in_window(update, signed_part);
   if (is_restoring()) probe<"restore outlasts a step of a change">();
   const std::uint64_t before = updates_of_clients(progress_, clock_);
   Bytes result = kind == UpdateKind::kRaise ? raise(update) : reconfigure(update);
   if (rules().has(Feature::kRestoreIntoEmptyStore)) restore_.pass(before);
   return result;
+}
+
+Bytes Execution::apply_in_window(const wire::Update& update, BytesView signed_part) {
+  if (update.is_barrier() && rules().has(Feature::kReadBarriers)) {
+    probe<"barrier ordered">();
+    clock_.start_ticking();
+    pass_over();
+    return {};
+  }
+  if (update.margin_ms() == 0 || !rules().has(Feature::kWriteWindows)) {
+    return serve(update, signed_part);
+  }
+  clock_.start_ticking();
+  const UnixMs now = clock_.now();
+  if (wire::WriteWindow{update.stamp_ms(), update.margin_ms()}.contains(now)) {
+    return wire::timed_result(now, serve(update, signed_part));
+  }
+  now > update.stamp_ms() ? probe<"late write refused">() : probe<"early write refused">();
+  pass_over();
+  return wire::timed_result(now, {});
+}
+
+Bytes Execution::serve(const wire::Update& update, BytesView signed_part) {
+  Bytes result = runner_.execute(update, signed_part, is_from_operator(update));
+  restore_.abandon_unless_empty(updates_of_clients(progress_, clock_));
+  return result;
+}
+
+// The service has not seen this update, so it is as fit for a restore as it was.
+void Execution::pass_over() {
+  restore_.pass(updates_of_clients(progress_, clock_));
+  progress_.count_update();
 }
 
 Bytes Execution::restore(const wire::Update& update) {

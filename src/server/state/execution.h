@@ -78,6 +78,9 @@ class Execution : public site::Application, public step::OrderState {
  private:
   void execute_update(BytesView item);
   Bytes apply(const wire::Update& update, BytesView signed_part);
+  Bytes apply_in_window(const wire::Update& update, BytesView signed_part);
+  Bytes serve(const wire::Update& update, BytesView signed_part);
+  void pass_over();
   UpdateKind kind_of(const wire::Update& update) const;
   bool is_from_operator(const wire::Update& update) const;
   Bytes restore(const wire::Update& update);

@@ -9,6 +9,7 @@
 #include "server/state/testing/memory_store.h"
 #include "wire/limits.h"
 #include "wire/sessions.h"
+#include "wire/write_window.h"
 
 namespace steward::state {
 namespace {
@@ -46,6 +47,30 @@ TEST_F(ExecutionTest, ExecutesAndAnswersEachUpdateOnce) {
   EXPECT_EQ(execution_.service().read("", "x"), "x1x2");
   EXPECT_EQ(execution_.take_executed().size(), 2U);
   EXPECT_TRUE(execution_.take_executed().empty());
+}
+
+TEST_F(ExecutionTest, ARefusedWriteAndABarrierUseTheirTimestampsButNotTheService) {
+  wire::Update write;
+  write.set_client(keys_.client->public_key());
+  write.set_session(1);
+  write.set_payload("x1");
+  const auto order = [&](std::uint64_t timestamp) {
+    write.set_timestamp(timestamp);
+    wire::SignedUpdate outer;
+    outer.set_update(write.SerializeAsString());
+    execute({outer.SerializeAsString()});
+    return execution_.take_replies().at(0).result();
+  };
+  write.set_margin_ms(3000);
+  write.set_stamp_ms(3001);
+  EXPECT_FALSE(execution_.clock().ticks());
+  EXPECT_EQ(order(1), wire::timed_result(0, ""));
+  EXPECT_TRUE(execution_.clock().ticks());
+  write.set_stamp_ms(3000);
+  EXPECT_EQ(order(2), wire::timed_result(0, "x1"));
+  write.set_is_barrier(true);
+  EXPECT_EQ(order(3), "");
+  EXPECT_EQ(execution_.service().read("", "x"), "x1");
 }
 
 TEST_F(ExecutionTest, AReplayMakesNoRepliesButKeepsTheResults) {
@@ -195,6 +220,7 @@ TEST_F(Origins, OwnTheirSessionsFromRules3On) {
 TEST_F(Origins, AreToldAResultThatIsNotKept) {
   run(order(*keys_.client, 1));
   const Bytes large(limits::kMaxResultBytes, 'x');
+  for (const Bytes& origin : {a_, Bytes()}) run(origin, 10 + origin.size(), 1, "z");
   EXPECT_EQ(run(a_, 5, 1, large).at(0).result().size(), large.size());
   EXPECT_EQ(told(a_, 5, 1), wire::OUTCOME_RESULT_GONE);
   run("", 6, 1, Bytes(large.size(), 'y'));

@@ -97,6 +97,7 @@ std::optional<wire::Reply> Sessions::refusal(const site::UpdateKey& key, BytesVi
 
 void Sessions::set_rules(Rules rules) {
   if (rules.has(Feature::kBoundedTablePages)) table_.bound_pages();
+  if (rules.has(Feature::kResultsOfProcesses)) table_.separate_owners();
 }
 
 }  // namespace steward::state

@@ -506,7 +506,7 @@ constexpr CommandSpec kKeyCommands[] = {
   {"scan", -2, run_scan, kInEveryVersion, kOnKeys, {kReadOnly},
    on(Target::kAllKeys), kLongReply, Work::kSearchOfSomeKeys, kNoEvent,
    {"2.8.0", "O(N) for a whole iteration", "Returns the keys, a part with each call"},
-   {.refine = refine_scan}},
+   {.refine = refine_scan, .cursor_at = 1}},
   {"touch", -2, run_exists, Feature::kInspectionCommands, kOnKeys, {kReadOnly, kFast},
    many_keys(kInspects), kShortReply, Work::kPlain, kNoEvent,
    {"3.2.1", "O(M log N) for M keys", "Counts keys like EXISTS, because they have no access time"}},

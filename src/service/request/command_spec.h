@@ -205,6 +205,7 @@ struct Extras {
   std::string_view subcommands = {};  // One handler knows them all. Blanks separate them.
   // Only a gateway sends such a command, in place of this one of Redis, whose permission it needs.
   std::string_view stands_for = {};
+  int cursor_at = 0;  // Unless this argument is 0, the command continues an iteration.
 };
 
 struct CommandSpec : Extras {

@@ -61,6 +61,24 @@ void ordered_read(Log& log) {
   log.order(read);
 }
 
+// Release 0.5 knows neither `margin_ms` nor `is_barrier`, and executes such a write as any other.
+void write_with(Log& log, const Bytes& fields) {
+  log.add_clock_report();
+  wire::Update write = update_with(log.request({"SET a 1"}));
+  write.MergeFromString(fields);
+  log.order(write);
+  log.run({"GET a"});
+}
+
+// The results of two processes exceed what the client table keeps for one.
+void results_of_two_processes(Log& log) {
+  log.run({"SET large " + Bytes(500'000, 'x')}, kOtherGateway);
+  for (std::uint64_t session = 1; session <= 17; ++session) {
+    log.add(in_session(log.request({"GET large"}), session, 1, session % 2 == 0 ? 'a' : 'b'));
+  }
+  log.end_batch();
+}
+
 void client_batch(Log& log) {
   const Bytes increment = log.request({"INCR n"}).SerializeAsString();
   wire::Update update;
@@ -206,6 +224,9 @@ std::vector<Case> execution_cases() {
       {"many sessions", many_sessions},
       {"large results", large_results},
       {"ordered read", ordered_read},
+      {"write with a margin", [](Log& log) { write_with(log, "\x70\x01"); }, Rules(9)},
+      {"write as a barrier", [](Log& log) { write_with(log, "\x78\x01"); }, Rules(9)},
+      {"results of two processes", results_of_two_processes, Rules(9)},
       {"client batch", client_batch},
       {"raises", raises},
       {"raises with a graph", raises, Rules::oldest(), {.has_graph = true, .history = 4}},

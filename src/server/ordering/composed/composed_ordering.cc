@@ -170,6 +170,11 @@ void ComposedOrdering::on_pace_message(ServerId from, const wire::PaceMessage& i
   if (in.has_link_question() && can_judge) arrivals_.answer(from, in.link_question());
 }
 
+void ComposedOrdering::on_peer_loss(ServerId peer, bool is_lost) {
+  shared_.conditions.on_loss(peer, is_lost);
+  if (shared_.conditions.take_change()) router_.avoid(shared_.avoided_servers());
+}
+
 void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement& in) {
   bool is_current = false;
   follow_gate(gate_.on_promise(from, in.life, is_current));

@@ -50,6 +50,7 @@ class ComposedOrdering final : public Ordering {
   }
   bool hand_over() override { return shared_.lead.hand_over(); }
   void move_lead(const wire::LeadRequest& request) override { shared_.lead.on_request(request); }
+  void on_peer_loss(ServerId peer, bool is_lost) override;
   void finish_step() override;
   void seal_output() override;
 

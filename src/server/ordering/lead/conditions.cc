@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <vector>
 
+#include "common/probe.h"
+
 namespace steward::ordering {
 namespace {
 
@@ -20,30 +22,52 @@ void Conditions::on_condition(ServerId from, const wire::Condition& condition) {
   heard.condition = condition;
   if (condition.is_leaving() == was_leaving) return;
   if (condition.is_leaving()) {
-    const bool is_distrusted = from.site != epoch_.self.site && epoch_.cluster.quorums().byzantine;
-    if (is_distrusted && heard.left_at && box_.now() - *heard.left_at < kBetweenDepartures) {
-      return heard.condition.clear_is_leaving();
-    }
+    if (!may_leave(from)) return heard.condition.clear_is_leaving();
     heard.left_at = box_.now();
   }
   choose_leaving(from.site);
 }
 
+void Conditions::on_loss(ServerId server, bool is_lost) {
+  const bool votes =
+      server.site < epoch_.cluster.sites.size() && server.server < epoch_.servers_of(server.site);
+  if (!votes) return;
+  Heard& heard = heard_[server];
+  if (is_lost && !heard.condition.is_leaving()) {
+    if (!may_leave(server)) return;
+    probe<"lost connection counts as a departure">();
+    heard.left_at = box_.now();
+  }
+  heard.is_lost = is_lost;
+  choose_leaving(server.site);
+}
+
+bool Conditions::may_leave(ServerId server) const {
+  const bool is_distrusted = server.site != epoch_.self.site && epoch_.cluster.quorums().byzantine;
+  const std::optional<Duration>& left_at = heard_.at(server).left_at;
+  return !is_distrusted || !left_at || box_.now() - *left_at >= kBetweenDepartures;
+}
+
 // The latest departures count, because the servers that left earlier may have returned unnoticed.
 void Conditions::choose_leaving(SiteId site) {
   std::vector<std::pair<Duration, ServerId>> departures;
+  std::vector<Duration> announced;  // A server that is cut off loses all others.
   for (const auto& [server, heard] : heard_) {
     if (server.site != site) continue;
     leaving_.erase(server);
-    if (heard.condition.is_leaving() && heard.left_at)
+    if (!heard.left_at) continue;
+    if (heard.condition.is_leaving()) announced.push_back(*heard.left_at);
+    if (heard.condition.is_leaving() || heard.is_lost) {
       departures.emplace_back(*heard.left_at, server);
+    }
   }
+  std::ranges::sort(announced, std::greater());
   std::ranges::sort(departures, std::greater());
   const Quorums quorums = epoch_.cluster.sites[site].quorums();
   const std::size_t spare = quorums.peers - quorums.quorum();
   const std::size_t too_many = spare + quorums.one_correct();
   stopping_since_.erase(site);
-  if (departures.size() >= too_many) stopping_since_[site] = departures[too_many - 1].first;
+  if (announced.size() >= too_many) stopping_since_[site] = announced[too_many - 1];
   departures.resize(std::min(departures.size(), spare));
   for (const auto& [time, server] : departures) leaving_.insert(server);
   has_changed_ = true;

@@ -1,4 +1,4 @@
-// Conditions holds what each server has last said about itself
+// Conditions holds what each server has last said about itself, and whether its connection is lost
 // (docs/protocols/lead.md#what-servers-know). It is not thread-safe.
 #pragma once
 
@@ -22,6 +22,8 @@ class Conditions {
 
   // The sender may be this server.
   void on_condition(ServerId from, const wire::Condition& condition);
+  // A server that is lost counts as one that has left.
+  void on_loss(ServerId server, bool is_lost);
 
   const wire::Condition& of(ServerId server) const;
   std::uint32_t count(SiteId site, const std::function<bool(const wire::Condition&)>& holds) const;
@@ -37,8 +39,10 @@ class Conditions {
   struct Heard {
     wire::Condition condition;
     std::optional<Duration> left_at;  // The server last began to leave then.
+    bool is_lost = false;
   };
 
+  bool may_leave(ServerId server) const;
   void choose_leaving(SiteId site);
 
   const EpochConfig& epoch_;

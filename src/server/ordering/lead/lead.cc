@@ -11,8 +11,12 @@ namespace steward::ordering {
 namespace {
 
 constexpr Duration kWishLasts = 5s;
-// The servers of all sites watch their links for so long after each batch.
-constexpr Duration kWatchAfterBatch = 1s;
+// The servers of all sites watch their links for so long after each batch. It is longer than a tick
+// of agreed time, so that a site without clients finds the leader site silent as soon as the
+// others.
+constexpr Duration kWatchAfterBatch = 1500ms;
+// A site is lost only if this server has been running for so long without any message from it.
+constexpr Duration kLostAfter = 1s;
 constexpr Duration kLookAtHandoverEvery = 25ms;
 constexpr Duration kRepeatDepartureAfter = 500ms;
 
@@ -48,6 +52,8 @@ void Lead::on_message(ServerId from, const verify::Inbound& message) {
   if (const auto* pace = std::get_if<wire::PaceMessage>(&message)) {
     if (const wire::Condition* said = condition_in(*pace)) conditions_.on_condition(from, *said);
   }
+  heard_at_[from] = box_.now();
+  if (silent_.erase(from) > 0) conditions_.on_loss(from, false);
   if (from.site == epoch_.self.site) return;
   echoes_.on_heard(from.site);
   if (std::holds_alternative<verify::SiteDataReceived>(message) ||
@@ -74,8 +80,26 @@ bool Lead::Wish::opposes(std::uint32_t leader, Duration now) {
   return true;
 }
 
+// After a stall of this server, the answers that it misses may be in its own queues.
 void Lead::on_round() {
+  const Duration gap = box_.now() - std::exchange(round_at_, box_.now());
+  if (gap > wide_question_period(epoch_.cluster) + kOwnStall) steady_since_ = box_.now();
   if (is_ordering()) fitness_.on_round(box_.now());
+  if (box_.now() - steady_since_ < kLostAfter) return;
+  for (const auto& [server, time] : heard_at_) {
+    // Only a site that answers shows that the silence is the server's own.
+    const bool site_answers = box_.now() - echoes_.heard_at(server.site) < kLostAfter / 2;
+    if (site_answers && echoes_.is_silent(server)) lose_if_unheard(server);
+  }
+}
+
+// Its links would otherwise wait for their own timeouts, one after the other.
+void Lead::lose_if_unheard(ServerId server) {
+  const auto heard = heard_at_.find(server);
+  if (heard == heard_at_.end() || box_.now() - heard->second < kLostAfter) return;
+  if (!silent_.insert(server).second) return;
+  probe<"silent server counts as lost">();
+  conditions_.on_loss(server, true);
 }
 
 // --- leaving
@@ -119,7 +143,10 @@ bool Lead::can_others_replace_site() const {
 // --- the end of a step
 
 void Lead::follow(const Position& now) {
+  const ServerId former_leader = local_leader();
   const Position before = std::exchange(now_, now);
+  if (former_leader != local_leader() && former_leader != epoch_.self)
+    lose_if_unheard(former_leader);
   if (!before.waits) progressed_in_ = now.wide_view;
   if (box_.now() == Duration(0)) return;  // The first step has no time.
   const bool has_progressed = now.executed > before.executed;
@@ -136,7 +163,36 @@ void Lead::follow(const Position& now) {
   if (is_leaving) probe<"leader hands over before it stops">();
   wants_other_server_ = local_wish_.opposes(local_leader().server, box_.now()) || is_leaving;
   follow_condition();
-  wants_other_site_ = wide_wish_.opposes(leader_site(), box_.now()) || has_leader_site_resigned();
+  wants_other_site_ = wide_wish_.opposes(leader_site(), box_.now()) || has_leader_site_resigned() ||
+                      is_leader_site_lost();
+}
+
+// A quorum of sites must find it silent. A site that is itself cut off therefore suspects nobody,
+// and neither does one whose link to the leader site is broken while a detour exists.
+bool Lead::is_leader_site_lost() const {
+  const SiteId leader = leader_site();
+  if (!is_leader_site_silent() ||
+      box_.now() - std::max(steady_since_, echoes_.heard_at(leader)) < kLostAfter) {
+    return false;
+  }
+  const auto misses_leader = [leader](const wire::Condition& said) {
+    return has_site(said.silent_sites(), leader);
+  };
+  std::uint32_t witnesses = 1;
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    if (site == epoch_.self.site || has_site(echoes_.silent_sites(), site)) continue;
+    const Quorums servers = epoch_.cluster.sites[site].quorums();
+    if (conditions_.count(site, misses_leader) >= servers.one_correct()) ++witnesses;
+  }
+  if (witnesses < epoch_.cluster.quorums().quorum()) return false;
+  probe<"quorum of sites finds the leader site silent">();
+  return true;
+}
+
+// If no leader site has ordered anything in its turn, the network may only be slow.
+bool Lead::is_leader_site_silent() const {
+  const bool is_first_rotation = now_.wide_view < progressed_in_ + epoch_.cluster.sites.size();
+  return is_first_rotation && has_site(echoes_.silent_sites(), leader_site());
 }
 
 bool Lead::has_leader_site_resigned() const {
@@ -157,7 +213,9 @@ void Lead::follow_condition() {
                        (fitness_.is_unfit(box_.now()) || can_others_replace_site());
   const View resigns_before = resigns ? now_.wide_view + 1 : 0;
   const View moves_before = wants_other_server_ ? now_.local_view + 1 : own_.moves_before();
-  const bool is_news = resigns_before > own_.resigns_before() || moves_before > own_.moves_before();
+  const bool is_news = resigns_before > own_.resigns_before() ||
+                       moves_before > own_.moves_before() ||
+                       has_site(echoes_.silent_sites() & ~own_.silent_sites(), leader_site());
   own_.set_resigns_before(resigns_before);
   own_.set_moves_before(moves_before);
   own_.set_silent_sites(echoes_.silent_sites());
@@ -198,12 +256,8 @@ bool Lead::was_moved(SiteId site, View view) const {
   return conditions_.count(site, has_moved) >= epoch_.cluster.sites[site].quorums().one_correct();
 }
 
-// If no leader site has ordered anything in its turn, the network may only be slow.
 Duration Lead::silence_of_leader_site() const {
-  const bool is_first_rotation = now_.wide_view < progressed_in_ + epoch_.cluster.sites.size();
-  if (!now_.waits || !is_first_rotation || !has_site(echoes_.silent_sites(), leader_site())) {
-    return Duration(0);
-  }
+  if (!now_.waits || !is_leader_site_silent()) return Duration(0);
   return box_.now() - std::max(waits_since_, echoes_.heard_at(leader_site()));
 }
 

@@ -1,10 +1,13 @@
-// Lead says when a holder is to be replaced although no timeout has expired: because it is leaving,
-// because its site is unfit, or because an operator wants another (docs/protocols/lead.md). The
-// ordering then complains of that holder in the usual way. It is not thread-safe.
+// Lead says when a holder is to be replaced although no timeout has expired: because it is leaving
+// or lost, because its site is unfit, or because an operator wants another
+// (docs/protocols/lead.md). The ordering then complains of that holder in the usual way. It is not
+// thread-safe.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 
 #include "server/ordering/lead/conditions.h"
 #include "server/ordering/lead/fitness.h"
@@ -69,6 +72,9 @@ class Lead {
   bool is_site_stopping() const { return conditions_.is_stopping(epoch_.self.site); }
   bool can_others_replace_site() const;
   bool has_leader_site_resigned() const;
+  bool is_leader_site_lost() const;
+  bool is_leader_site_silent() const;
+  void lose_if_unheard(ServerId server);
   void follow_condition();
   void tell(bool other_sites_too);
 
@@ -88,8 +94,12 @@ class Lead {
   std::optional<Duration> told_at_;
   Duration ordering_until_{0};
   Duration waits_since_{0};
-  View progressed_in_ = 0;   // The last batch was executed in this wide view.
-  Duration had_role_at_{0};  // This server last led, or carried messages between sites, then.
+  std::map<ServerId, Duration> heard_at_;
+  std::set<ServerId> silent_;  // They count as lost until their next message.
+  Duration round_at_{0};
+  Duration steady_since_{0};  // The rounds of echoes have been punctual since then.
+  View progressed_in_ = 0;    // The last batch was executed in this wide view.
+  Duration had_role_at_{0};   // This server last led, or carried messages between sites, then.
 };
 
 }  // namespace steward::ordering
