@@ -29,6 +29,9 @@ struct ClientOptions {
   std::string secret_file = {};  // with the passphrase, or the keyfile, of a protected key
   Duration deadline = 60s;       // of each request
   bool group_keys = false;       // accepts secret files as --group-keys does (docs/keys.md)
+  // Reads are then answered within the site. They are faster and go on in a partition, but can miss
+  // the writes of other clients. Otherwise they are linearizable.
+  bool local_reads = false;
 };
 
 // What the key-value store answers to a command, as in RESP2: a score is a text, and the fields of
@@ -89,7 +92,9 @@ class Watch {
 //   kTooLarge     nothing was done: a request has at most 1,984 KiB
 //   kPermission   nothing was done: an operator has disabled this client's key
 //   kBadInput     a command has failed; the message is Redis', such as NOPERM under a rule
-// Requests that are under way together have no order. A read sees all that this client was told.
+// Requests that are under way together have no order. A read sees every update that had completed
+// anywhere when it began, or with `local_reads` all that this client was told. An update that has
+// failed is executed within a few seconds or never, unless the whole cluster has stalled.
 class Client {
  public:
   // Called exactly once, on the client's thread. It must not throw, block, or destroy the client.

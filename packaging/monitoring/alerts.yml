@@ -160,12 +160,12 @@ groups:
         annotations:
           summary: Site {{ $labels.site }} has too few ready servers, or is cut off.
           description: >-
-            Run `steward status`, and start the site's servers or repair its links. Meanwhile, move
-            its clients to another site's gateway. If the site has lost its disks, status prints the
+            Run `steward status`, and start the site's servers or repair its links. Its gateways move
+            to another site unless they have --stay. If the site has lost its disks, status prints the
             command that readmits it. See docs/recovery.md#a-site-is-cut-off.
 
-      # Both gauges are 0 while nobody writes. In a site that works, a member that is not ready does
-      # not count, because its updates may wait only there.
+      # Clock reports wait like writes, so it also fires while nobody writes. In a site that works, a
+      # member that is not ready does not count, because its updates may wait only there.
       - alert: StewardNoProgress
         expr: |
           max by (cluster, site) (
@@ -582,7 +582,8 @@ groups:
             ) >= count by (cluster, site, role, sequence, digest) (steward:member:state)
               >= on (cluster, site, role) group_left steward:group:witnesses)
 
-      # Under load there are no digests, but the server notices a checkpoint that is not its own.
+      # Digests can rarely be compared under load or while agreed time ticks, but the server notices
+      # a checkpoint that is not its own.
       # A new server at the same instance does not inherit the alert. The command has no name, because
       # only the suspect and the targets file could supply one.
       - alert: StewardServerStateDiffers

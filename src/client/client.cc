@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "client/heavy_updates.h"
-#include "client/query_ids.h"
 #include "client/timers.h"
 #include "common/probe.h"
 #include "wire/sessions.h"
@@ -13,9 +12,8 @@
 namespace steward::client {
 namespace {
 
-constexpr std::uint32_t kMaxDoublings = 3;   // of T0
-constexpr std::uint32_t kProbeAttempts = 4;  // before updates go without their answers
-constexpr std::uint32_t kMaxPatience = 1 << kMaxDoublings;
+// The clock reports that waited behind the write have usually been executed by then.
+constexpr Duration kPauseAfterEarlyWrite = 250ms;
 
 bool is_anothers(const wire::Reply& reply, const Options& options) {
   return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
@@ -38,54 +36,8 @@ void Client::begin_update(Request request, Duration deadline, Output& out) {
   if (const auto id = admit(std::move(request), deadline, out)) order(*id, requests_.at(*id), out);
 }
 
-void Client::query(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
-                   Output& out, bool packed) {
-  const auto id =
-      admit(Request::read(token, std::move(payload), packed, min_sequence), deadline, out);
-  if (!id) return;
-  requests_.at(*id).is_query = true;
-  begin_read(*id, requests_.at(*id), out);
-}
-
-void Client::query_linearizable(Bytes payload, Sequence min_sequence, Token token,
-                                Duration deadline, Output& out, bool packed) {
-  const auto id =
-      admit(Request::read(token, std::move(payload), packed, min_sequence), deadline, out);
-  if (!id) return;
-  if (!tries_quorum_reads()) return order(*id, requests_.at(*id), out);
-  wire::ClientMessage message = query_message(*id, requests_.at(*id));
-  quorum_reads_.begin(*id, std::move(*message.mutable_query()), {options_, servers_, out});
-}
-
-void Client::end_quorum_read(RequestId id, std::optional<QuorumReads::Outcome> outcome,
-                             Output& out) {
-  if (!outcome) return;
-  for (const ServerIndex server : outcome->liars) ++lies_[server];
-  auto& answer = outcome->answer;
-  if (answer) return complete(id, std::move(answer->result), answer->sequence, out);
-  quorum_reads_.forget(id);
-  out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
-  order(id, requests_.at(id), out);
-}
-
-void Client::begin_read(RequestId id, Request& request, Output& out) {
-  if (!floor_.sequence()) {
-    probe(out);
-    return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
-  }
-  request.min_sequence = std::max(request.min_sequence, *floor_.sequence());
-  if (options_.few_timeout > Duration(0)) request.few = servers_.next_readers();
-  request.few.empty() ? send_query(id, request, out) : ask_few(id, request, out);
-}
-
-void Client::begin_waiting_reads(Output& out) {
-  for (auto& [id, request] : requests_) {
-    if (request.is_query) begin_read(id, request, out);
-  }
-}
-
 std::optional<RequestId> Client::admit(Request request, Duration deadline, Output& out) {
-  if (requests_.size() >= options_.max_outstanding) {
+  if (requests_.size() >= options_.max_outstanding + barriers_.under_way()) {
     out.completions.push_back(
         {request.token, Error{ErrorCode::kUnavailable, "too many requests are under way"}, 0});
     return std::nullopt;
@@ -132,6 +84,14 @@ void Client::sign_next(RequestId id, Request& request, Output& out) {
   update.set_reconfigures(request.reconfigures);
   update.set_origin(options_.origin);
   update.set_is_read(request.is_read);
+  update.set_is_barrier(request.is_barrier);
+  if (request.on_refusal != Window::kNone) {
+    if (request.on_refusal == Window::kRenewed) request.asked_at = time_;
+    const Duration travel = options_.bulk_times ? options_.bulk_times->across(payload_bytes_) : 0s;
+    request.window = windows_.window_for(request.asked_at, options_.margin + travel);
+    update.set_stamp_ms(request.window.stamp);
+    update.set_margin_ms(request.window.margin_ms);
+  }
   out.to_sign.push_back({id, update.SerializeAsString()});
 }
 
@@ -263,83 +223,6 @@ bool Client::is_under_way(const Request& request) const {
   return has_holder_spoken(request) || !options_.trust.include_correct(speakers);
 }
 
-wire::ClientMessage Client::query_message(RequestId id, const Request& request) {
-  wire::ClientMessage message;
-  wire::Query& query = *message.mutable_query();
-  query.set_id(query_id(id, request.attempts));
-  query.set_min_sequence(request.min_sequence);
-  query.set_payload(request.payload);
-  query.set_packed(request.packed);
-  return message;
-}
-
-void Client::send_query(RequestId id, Request& request, Output& out) {
-  request.answers.clear();
-  request.giver.reset();
-  request.given.reset();
-  ask_others(id, request, out);
-}
-
-// The first for the result, the rest for their word on it.
-void Client::ask_few(RequestId id, Request& request, Output& out) {
-  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.few_timeout});
-  out.sends.push_back({{request.few.front()}, query_message(id, request)});
-  if (request.few.size() == 1) return;
-  request.giver = request.few.front();
-  out.sends.push_back({{request.few.begin() + 1, request.few.end()}, query_message(id, request)});
-  out.sends.back().message.mutable_query()->set_in_brief(true);
-}
-
-void Client::ask_others(RequestId id, Request& request, Output& out) {
-  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
-  request.waits = 0;
-  request.probes = probes_;
-  ServerList to = reachable();
-  if (!request.few.empty()) steward::probe<"read from few servers goes to all">();
-  if (!request.few.empty()) servers_.few_failed();
-  for (const ServerIndex asked : std::exchange(request.few, {})) std::erase(to, asked);
-  if (!to.empty()) out.sends.push_back({std::move(to), query_message(id, request)});
-}
-
-// Who has answered a later probe, and not the read, is not working on it.
-bool Client::round_is_over(const Request& request) const {
-  ServerList done;
-  for (ServerIndex server = 0; server < probed_.size(); ++server) {
-    if (request.answers.contains(server) || probed_[server] > request.probes)
-      done.push_back(server);
-  }
-  if (options_.trust.are_majority(done)) return true;
-  const bool long_ago = options_.query_timeout * request.waits >= options_.retry * kMaxPatience;
-  return options_.trust.include_correct(done) &&
-         (long_ago || done.size() >= servers_.connected().size());
-}
-
-void Client::query_is_late(RequestId id, Request& request, Output& out) {
-  if (!floor_.sequence()) {  // reads go on without a quorum
-    if (floor_.heard() >= servers_.connected().size() || ++request.waits >= kProbeAttempts) {
-      floor_.settle();
-    }
-    return floor_.sequence() ? begin_waiting_reads(out) : begin_read(id, request, out);
-  }
-  if (!request.few.empty()) return ask_others(id, request, out);
-  if (!round_is_over(request)) {
-    ++request.waits;
-    probe(out);
-    return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_timeout});
-  }
-  for (const ServerIndex server : servers_.connected()) {
-    if (!request.answers.contains(server)) servers_.await(server);
-  }
-  if (++request.attempts < kQueryAttempts || servers_.has_only_executors()) {
-    request.attempts %= kQueryAttempts;
-    send_query(id, request, out);
-  } else {
-    steward::probe<"read falls back to ordering">();
-    out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
-    order(id, request, out);
-  }
-}
-
 void Client::timer_fired(TimerId timer, Output& out) {
   if (timer == kProbeTimer) just_probed_ = false;
   if (timer == kIdleTimer) look_if_idle(out);
@@ -349,6 +232,10 @@ void Client::timer_fired(TimerId timer, Output& out) {
   }
   if (timer == kSignalTimer) signals_.on_timer({options_, servers_, out});
   if (timer == kQuorumReadsTimer) quorum_reads_.forget_timeouts();
+  if (timer == kBarrierTimer) {
+    pauses_barriers_ = false;
+    if (barriers_.needs_barrier()) begin_barrier(out);
+  }
   const RequestId id = timer / 2;
   const auto found = requests_.find(id);
   if (found == requests_.end()) return;
@@ -361,6 +248,8 @@ void Client::timer_fired(TimerId timer, Output& out) {
     complete(id, harmless ? Error{ErrorCode::kUnavailable, why} : unknown_outcome(why), 0, out);
   } else if (quorum_reads_.has(id)) {
     end_quorum_read(id, quorum_reads_.on_timer(id, {options_, servers_, out}), out);
+  } else if (request.is_refused) {
+    end_refusal(id, request, out);
   } else if (request.is_query) {
     query_is_late(id, request, out);
   } else if (!uninformed_.contains(id)) {
@@ -413,7 +302,39 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   if (request.refuser) servers_.failed(*request.refuser);
   free_sessions_.push_back(request.session);
   pass_turn(request, out);
+  confirmed_at_ = time_;
+  if (request.on_refusal != Window::kNone) return take_timed_result(id, request, reply, out);
   complete(id, reply.result(), reply.sequence(), out);
+}
+
+void Client::take_timed_result(RequestId id, Request& request, const wire::Reply& reply,
+                               Output& out) {
+  const auto timed = wire::read_timed_result(reply.result());
+  if (!timed) return complete(id, unknown_outcome("the servers' answer makes no sense"), 0, out);
+  windows_.on_answer(request.window, request.asked_at, timed->agreed, time_);
+  if (request.window.contains(timed->agreed)) {
+    return complete(id, Bytes(timed->result), reply.sequence(), out);
+  }
+  seen_ = std::max(seen_, reply.sequence());
+  servers_.end_update(id, false);
+  request.session = 0;  // It is free for others.
+  request.signed_message.reset();
+  request.was_sent = false;
+  request.is_refused = true;
+  request.forget_servers();
+  if (timed->agreed > request.window.stamp) return end_refusal(id, request, out);
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), kPauseAfterEarlyWrite});
+}
+
+void Client::end_refusal(RequestId id, Request& request, Output& out) {
+  if (request.on_refusal == Window::kOnce) {
+    const Error refusal{ErrorCode::kOutsideWindow, "the write was not ordered in its time"};
+    return complete(id, refusal, 0, out);
+  }
+  steward::probe<"refused write is signed again">();
+  request.is_refused = false;
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
+  order(id, request, out);
 }
 
 // The update gets another session if it was not executed in this one. Otherwise the servers that
@@ -457,60 +378,6 @@ void Client::end_refused(RequestId id, const Request& request, Output& out) {
   complete(id, request.refusals.error(options_.trust), 0, out);
 }
 
-void Client::query_reply_received(ServerIndex from, const wire::QueryReply& reply, Output& out) {
-  if (const auto wait = wire::SignalWait::of(reply.id())) {
-    return signals_.on_reply(from, wait->signal, reply, {options_, servers_, out});
-  }
-  if (reply.id() >= wire::kProbeIds) return probe_answered(from, reply, out);
-  const RequestId id = reply.id() / kQueryAttempts;
-  if (quorum_reads_.has(id)) {
-    return end_quorum_read(id, quorum_reads_.on_reply(from, reply, {options_, servers_, out}), out);
-  }
-  const auto found = requests_.find(id);
-  if (found == requests_.end() || !found->second.is_query || !floor_.sequence()) return;
-  Request& request = found->second;
-  if (reply.id() != query_id(id, request.attempts) || !receipts_.covers(from, reply)) return;
-  const bool again = request.answers.contains(from);  // which must not put the timer off
-  if (reply.in_brief() && (!request.giver || reply.result().size() > sizeof(crypto::Digest)))
-    return;
-  request.answers[from] = {reply.sequence(), wire::OUTCOME_EXECUTED,
-                           reply.in_brief() ? reply.result() : wire::brief_of(reply.result())};
-  if (from == request.giver) {
-    request.given = reply.in_brief() ? std::nullopt : std::optional(reply.result());
-  }
-  if (auto accepted = judge_read(request, from, reply)) {
-    return complete(id, std::move(accepted->result), accepted->sequence, out);
-  }
-  if (!request.few.empty()) {
-    const auto has_answered = [&](ServerIndex one) { return request.answers.contains(one); };
-    if (!std::ranges::all_of(request.few, has_answered)) return;
-    ask_others(id, request, out);
-  }
-  const auto awaited = [&](ServerIndex one) {
-    return !request.answers.contains(one) && !servers_.silent(one);
-  };
-  const auto& all = servers_.connected();
-  if (!again && round_is_over(request) && std::none_of(all.begin(), all.end(), awaited) &&
-      !servers_.has_only_executors()) {
-    out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.query_pause});
-  }
-}
-
-// What can be believed by now. Its whole result comes from the last reply or from the giver.
-std::optional<Answer> Client::judge_read(Request& request, ServerIndex from,
-                                         const wire::QueryReply& last) {
-  auto accepted = believe_query(request.answers, options_.trust, request.min_sequence);
-  if (!accepted) return std::nullopt;
-  const ServerList right = servers_where(
-      request.answers, [&](const Answer& one) { return one.result == accepted->result; });
-  const bool is_given = request.given && std::ranges::count(right, request.giver) > 0;
-  if (!is_given && (last.in_brief() || std::ranges::count(right, from) == 0)) return std::nullopt;
-  count_lies(request, *accepted);
-  accepted->result = is_given ? std::move(*request.given) : Bytes(last.result());
-  if (request.few.empty()) servers_.were_quickest(options_.trust.fewest(right));
-  return accepted;
-}
-
 void Client::count_lies(const Request& request, const Answer& accepted) {
   const ServerList wrong =
       contradicting(request.answers, accepted, options_.trust, request.is_query);
@@ -525,11 +392,16 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
   out.timers.push_back({timer_of(id, TimerKind::kDeadline), std::nullopt});
   servers_.end_update(id, static_cast<bool>(result));
   seen_ = std::max(seen_, sequence);
-  out.completions.push_back({found->second.token, std::move(result), sequence});
+  const bool is_own_barrier = barriers_.is_barrier(id);
+  const auto position = result ? std::optional(sequence) : std::nullopt;
+  if (!is_own_barrier)
+    out.completions.push_back({found->second.token, std::move(result), sequence});
   payload_bytes_ -= found->second.payload.size();
   uninformed_.erase(id);
   quorum_reads_.forget(id);
+  barriers_.forget(id);
   requests_.erase(found);
+  if (is_own_barrier) end_barrier(id, position, out);
 }
 
 void Client::connected(ServerIndex server, Output& out) {
@@ -563,6 +435,8 @@ void Client::change_servers(const Options& cluster) {
   options_.epoch = cluster.epoch;
   options_.quorum_timeout = cluster.quorum_timeout;
   options_.retry = cluster.retry;
+  if (options_.margin > Duration(0)) options_.margin = cluster.margin;
+  options_.bulk_times = cluster.bulk_times;
   options_.query_timeout = cluster.query_timeout;
   if (options_.few_timeout > Duration(0)) options_.few_timeout = cluster.few_timeout;
   servers_ = Servers(options_.trust);
@@ -573,6 +447,7 @@ void Client::change_servers(const Options& cluster) {
   signals_.change_servers();
   quorum_reads_.change_servers();
   standings_.clear();
+  agreed_times_.clear();
   for (auto& [id, request] : requests_) {
     request.forget_servers();
     request.few.clear();

@@ -21,6 +21,7 @@
 
 #include "client/answers.h"
 #include "client/quorum_reads.h"
+#include "client/read_barriers.h"
 #include "client/read_floor.h"
 #include "client/receipts.h"
 #include "client/refusals.h"
@@ -28,12 +29,14 @@
 #include "client/servers.h"
 #include "client/signal_watch.h"
 #include "client/site_return.h"
+#include "client/window_choice.h"
 #include "common/backoff.h"
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "common/result.h"
 #include "common/time.h"
 #include "crypto/signature.h"
+#include "wire/bulk.h"
 #include "wire/client.pb.h"
 #include "wire/signing.h"
 
@@ -62,6 +65,16 @@ struct Options {
   std::uint32_t epoch = 0;        // its number
   // For each round of a quorum read. It is 0 if the configuration allows no such reads.
   Duration quorum_timeout{0};
+  // The least margin of a write's window. With 0, no write has a window.
+  Duration margin{0};
+  std::optional<wire::BulkTimes> bulk_times = {};  // Large writes get so much more.
+};
+
+// What becomes of a write that is ordered too late or too early (docs/protocols/windows.md).
+enum class Window {
+  kNone,     // It is executed whenever it is ordered.
+  kRenewed,  // It is refused, and the client signs it again until its deadline.
+  kOnce,     // It is refused, and ends with kOutsideWindow.
 };
 
 struct Send {
@@ -106,8 +119,14 @@ class Client {
 
   // Both complete with `token` exactly once, at the latest after `deadline`; at once with
   // kUnavailable when max_outstanding requests are under way. `packed`: wire/pack.h.
-  void submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false) {
-    begin_update({.token = token, .payload = std::move(payload), .packed = packed}, deadline, out);
+  void submit(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false,
+              Window window = Window::kRenewed) {
+    begin_update({.token = token,
+                  .payload = std::move(payload),
+                  .packed = packed,
+                  .on_refusal = options_.margin > Duration(0) ? window : Window::kNone,
+                  .asked_at = time_},
+                 deadline, out);
   }
   // An operator's: `step` is a RestoreStep.
   void restore(Bytes step, Token token, Duration deadline, Output& out) {
@@ -123,7 +142,12 @@ class Client {
   void order_read(Bytes payload, Token token, Duration deadline, Output& out, bool packed = false) {
     begin_update(Request::read(token, std::move(payload), packed, 0), deadline, out);
   }
-  // It sees every update that has completed anywhere. If that takes ordering, it is ordered.
+  // It orders an update that does nothing. Its completion has a position after all updates that
+  // have completed anywhere.
+  void order_barrier(Token token, Duration deadline, Output& out) {
+    begin_update(Request::barrier(token), deadline, out);
+  }
+  // It sees every update that has completed anywhere. It is a quorum read, or follows a barrier.
   void query_linearizable(Bytes payload, Sequence min_sequence, Token token, Duration deadline,
                           Output& out, bool packed = false);
   // Whether such a read would first be tried without ordering now.
@@ -134,9 +158,17 @@ class Client {
     signals_.await(wait, token, {options_, servers_, out});
   }
 
-  // The host's monotonic time, from any start. The host tells it before update_signed, received,
-  // timer_fired and connected. If it never does, no server is found slow.
-  void set_time(Duration now) { servers_.set_time(now); }
+  // The host's monotonic time, from any start. The host tells it before every other call.
+  void set_time(Duration now) {
+    time_ = now;
+    servers_.set_time(now);
+  }
+  // The host calls it every second if it wants to know whether the servers can order. It asks them
+  // for agreed time, and orders a barrier only if that has not advanced for a while.
+  void watch_progress(Output& out);
+  // For so long no update was answered and, unless one waits, agreed time has not advanced.
+  Duration unconfirmed_for() const { return time_ - confirmed_at_.value_or(time_); }
+  void restart_watch() { confirmed_at_.reset(); }
   // Whether it avoids the server at this time, because updates through it were slow.
   bool finds_slow(ServerIndex server, Duration now) const { return servers_.is_slow(server, now); }
 
@@ -156,6 +188,7 @@ class Client {
 
   std::size_t outstanding() const { return requests_.size(); }
   std::size_t sessions() const { return sessions_.size(); }
+  const WindowChoice& windows() const { return windows_; }
   // Answers of each server that contradict what was accepted.
   const std::vector<std::uint64_t>& lies() const { return lies_; }
   // How much later than after T0 it may now repeat an update, because recent answers were slow.
@@ -174,6 +207,11 @@ class Client {
     bool packed = false;
     bool restores = false;
     bool reconfigures = false;
+    bool is_barrier = false;
+    Window on_refusal = Window::kNone;
+    Duration asked_at{0};  // The window is around this moment.
+    wire::WriteWindow window = {};
+    bool is_refused = false;  // It pauses before it is signed again, or ends.
     Answers answers =
         {};  // with wire::brief_of each result, which bounds what Byzantine servers cost
     std::uint32_t attempts = 0;
@@ -211,6 +249,10 @@ class Client {
               .packed = packed,
               .is_read = true,
               .min_sequence = min_sequence};
+    }
+
+    static Request barrier(Token token) {
+      return {.token = token, .payload = {}, .is_barrier = true, .is_read = true};
     }
 
     // A faulty executor could otherwise have a read repeated before a slow one has answered, every
@@ -274,6 +316,12 @@ class Client {
   bool round_is_over(const Request& request) const;
   void query_is_late(RequestId id, Request& request, Output& out);
   void reply_received(ServerIndex from, const wire::Reply& reply, Output& out);
+  void take_timed_result(RequestId id, Request& request, const wire::Reply& reply, Output& out);
+  void end_refusal(RequestId id, Request& request, Output& out);
+  void begin_barrier(Output& out);
+  void order_needed_barrier(Output& out);
+  void end_barrier(RequestId id, std::optional<Sequence> position, Output& out);
+  void hear_time(ServerIndex from, UnixMs agreed);
   void refused(RequestId id, ServerIndex from, const wire::Reply& reply, Output& out);
   void end_refused(RequestId id, const Request& request, Output& out);
   void skip_to(std::uint64_t session);
@@ -301,6 +349,12 @@ class Client {
   Receipts receipts_;
   SignalWatch signals_;
   QuorumReads quorum_reads_;
+  ReadBarriers barriers_;
+  bool pauses_barriers_ = false;  // kBarrierTimer runs.
+  WindowChoice windows_;
+  Claims agreed_times_;
+  Duration time_{0};
+  std::optional<Duration> confirmed_at_;
   std::map<RequestId, Request> requests_;
   std::map<std::uint64_t, Session> sessions_;
   std::vector<std::uint64_t> free_sessions_;  // the last used on top, so that few are kept alive

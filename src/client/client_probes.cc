@@ -13,6 +13,8 @@ namespace steward::client {
 namespace {
 
 constexpr std::size_t kSmallBytes = 5 << 10;
+// Agreed time pauses for up to 2 s when a server fails whose reports it relies on.
+constexpr Duration kBarrierIfUnconfirmedFor = 4s;
 
 }  // namespace
 
@@ -61,6 +63,7 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
   const std::uint64_t number = reply.id() - wire::kProbeIds;
   if (number > probes_) return;
   probed_[from] = std::max(probed_[from], number);
+  hear_time(from, reply.agreed_ms());
   if (!floor_.sequence()) {
     floor_.hear(from, reply.sequence());
     if (floor_.sequence()) begin_waiting_reads(out);
@@ -72,6 +75,22 @@ void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Out
       servers_where(standings_, [&](const Standing& one) { return one == said; });
   if (options_.trust.include_correct(alike) || options_.trust.are_quorum(servers_in(standings_))) {
     begin(out);
+  }
+}
+
+// A site that follows the order may still be unable to bring an update into it.
+void Client::hear_time(ServerIndex from, UnixMs agreed) {
+  agreed_times_[from] = agreed;
+  if (!windows_.observe(believe_number(agreed_times_, options_.trust), time_)) return;
+  const auto is_sent = [](const auto& entry) { return entry.second.signed_message.has_value(); };
+  if (std::ranges::none_of(requests_, is_sent)) confirmed_at_ = time_;
+}
+
+void Client::watch_progress(Output& out) {
+  if (!confirmed_at_) confirmed_at_ = time_;
+  probe(out);
+  if (unconfirmed_for() >= kBarrierIfUnconfirmedFor && barriers_.under_way() == 0) {
+    begin_barrier(out);
   }
 }
 

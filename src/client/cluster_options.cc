@@ -1,5 +1,7 @@
 #include "client/cluster_options.h"
 
+#include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "wire/agreement.pb.h"
@@ -12,6 +14,8 @@ constexpr Duration kFewTimeout = 10ms;
 // A leader can delay quorum reads by withholding its Commits, which pace does not notice if no
 // update waits. It should not gain much more than pace allows it for an update.
 constexpr Duration kQuorumTimeout = 50ms;
+// Agreed time lags by up to a tick, and by another second if a reporting server fails.
+constexpr Duration kLeastMargin = 3s;
 
 std::vector<SiteId> sites_for(const ClusterConfig& config, SiteId own) {
   std::vector<SiteId> sites = {own};
@@ -59,12 +63,23 @@ Options options_for(const ClusterConfig& config, SiteId site) {
   options.retry = config.timeouts.client_retry;
   options.query_timeout += travel;
   options.few_timeout = kFewTimeout + travel;
+  options.margin = kLeastMargin + 4 * longest_latency(config);
+  options.bulk_times.emplace(config);
   // Executors prepare nothing, and the Steward protocol has no order of the site's own.
   if (config.sites.size() == 1 && !config.sites.front().has_executors() &&
       config.wide != WideProtocol::kSteward) {
     options.quorum_timeout = kQuorumTimeout + 4 * config.topology.local.latency;
   }
   return options;
+}
+
+std::uint32_t write_replicas(const ClusterConfig& config) {
+  std::vector<std::uint32_t> copies;
+  copies.reserve(config.sites.size());
+  for (const SiteConfig& site : config.sites) copies.push_back(site.quorums().quorum());
+  std::ranges::sort(copies);
+  copies.resize(config.quorums().quorum());
+  return std::accumulate(copies.begin(), copies.end(), 0U) - 1;
 }
 
 ReadReceipt receipt_reader(const ClusterConfig& config, SiteId site,

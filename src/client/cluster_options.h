@@ -20,4 +20,8 @@ Options options_for(const ClusterConfig& config, SiteId site);
 ReadReceipt receipt_reader(const ClusterConfig& config, SiteId site,
                            std::shared_ptr<const crypto::KeyDirectory> keys);
 
+// A quorum of servers in a quorum of sites has each acknowledged write, and those sites may be the
+// smallest ones. As in Redis, the first copy does not count as a replica.
+std::uint32_t write_replicas(const ClusterConfig& config);
+
 }  // namespace steward::client

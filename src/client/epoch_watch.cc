@@ -32,9 +32,14 @@ wire::ClientMessage EpochWatch::question() const {
   return message;
 }
 
+bool EpochWatch::asks_all_sites() const {
+  const ClusterConfig& config = chain_.current().config;
+  return config.cross_site_answers || (needs_several_sites_ && config.wide == WideProtocol::kPbft);
+}
+
 bool EpochWatch::is_confirmed() const {
   const epochs::Epoch& now = chain_.current();
-  if (now.config.cross_site_answers) {  // The own site may lie.
+  if (asks_all_sites()) {  // The own site may lie.
     std::set<Bytes> keys;
     for (const ServerId server : level_) keys.insert(now.member(server).key);
     return now.is_quorum(keys);
@@ -49,7 +54,7 @@ bool EpochWatch::is_in_doubt() const {
   const epochs::Epoch& now = chain_.current();
   if (ticks_in_doubt_ >= kMostTicksInDoubt || is_confirmed()) return false;
   const auto is_unheard = [&](const epochs::Member& member) {
-    const bool is_used = now.config.cross_site_answers || member.id.site == site();
+    const bool is_used = asks_all_sites() || member.id.site == site();
     return is_used && !heard_of_.contains(member.id);
   };
   return !ahead_.empty() || std::ranges::any_of(now.members(), is_unheard);
@@ -68,7 +73,7 @@ bool EpochWatch::awaits_founding() const {
   const auto sites = std::ranges::count_if(voters, [&](const auto& entry) {
     return entry.second >= blocking(config.sites[entry.first].quorums());
   });
-  return sites >= (config.cross_site_answers ? blocking(config.quorums()) : 1);
+  return sites >= (asks_all_sites() ? blocking(config.quorums()) : 1);
 }
 
 std::vector<epochs::Member> EpochWatch::on_message(ServerId from,
@@ -121,7 +126,7 @@ std::vector<epochs::Member> EpochWatch::on_tick() {
   ++turn_;
   // The servers that the client talks to have been probed, and count its connections.
   for (SiteId other = 0; other < now.config.sites.size(); ++other) {
-    if (other == site() || now.config.cross_site_answers) continue;
+    if (other == site() || asks_all_sites()) continue;
     const auto index = static_cast<ServerIndex>(turn_ % now.config.sites[other].servers.size());
     asked.push_back(now.member({other, index}));
   }

@@ -17,9 +17,12 @@ class EpochWatch {
  public:
   static constexpr Duration kTick = 1s;
 
-  // `site` is the name of the client's site.
-  EpochWatch(epochs::Chain chain, std::string site)
-      : chain_(std::move(chain)), site_(std::move(site)) {}
+  // `site` is the name of the client's site. A client that `needs_several_sites` believes no single
+  // site that may be Byzantine, whatever the cluster file says.
+  EpochWatch(epochs::Chain chain, std::string site, bool needs_several_sites = false)
+      : chain_(std::move(chain)),
+        site_(std::move(site)),
+        needs_several_sites_(needs_several_sites) {}
 
   const epochs::Chain& chain() const { return chain_; }
   // The first site takes the place of one that has been removed.
@@ -59,9 +62,11 @@ class EpochWatch {
 
  private:
   bool is_confirmed() const;
+  bool asks_all_sites() const;
 
   epochs::Chain chain_;
-  const std::string site_;
+  std::string site_;
+  bool needs_several_sites_;
   std::set<ServerId> level_;  // have said that they are in this epoch
   std::set<ServerId> behind_;
   std::set<ServerId> ahead_;

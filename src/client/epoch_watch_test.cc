@@ -135,6 +135,17 @@ TEST_F(EpochWatchTest, OneEmptyPaxosServerDoesNotShowThatTheFoundingIsAwaited) {
   EXPECT_TRUE(watch.awaits_founding());
 }
 
+TEST_F(EpochWatchTest, AClientThatNeedsSeveralSitesBelievesNoSingleOne) {
+  ClusterConfig config = cluster_.now().config;
+  config.wide = WideProtocol::kPbft;
+  config.site_faults = 1;
+  watch_ = EpochWatch(epochs::Chain(config, cluster_.now().keys), "site2", true);
+  for (ServerIndex server = 0; server < 4; ++server) hear({2, server}, 0, true);
+  EXPECT_FALSE(watch_.awaits_founding());
+  for (ServerIndex server = 0; server < 4; ++server) hear({3, server}, 0, true);
+  EXPECT_TRUE(watch_.awaits_founding());
+}
+
 TEST_F(EpochWatchTest, AClusterWithALinkNeverAwaitsItsFounding) {
   for (ServerIndex server = 0; server < 4; ++server) hear({2, server}, 0, true);
   ASSERT_TRUE(cluster_.bring_into_force(cluster_.with_replaced({0, 0})));

@@ -25,7 +25,7 @@ class QuorumReads {
     const Servers& servers;
     Output& out;
   };
-  // The end of a read. Without an answer, the owner has to order it.
+  // The end of a read. Without an answer, the owner has to use a barrier.
   struct Outcome {
     std::optional<Answer> answer;
     ServerList liars = {};

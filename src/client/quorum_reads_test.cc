@@ -119,6 +119,7 @@ TEST(QuorumReads, AreOrderedForAWhileAfterASecondTimeout) {
   reader.time_out();
   EXPECT_TRUE(reader.is_ordered());
   reader.read();
+  reader.client().timer_fired(kBarrierTimer, reader.out());
   EXPECT_TRUE(reader.is_ordered());
   reader.client().timer_fired(kQuorumReadsTimer, reader.out());
   reader.read();

@@ -7,7 +7,8 @@ steward_library(gateway
     connection/backlog.cc connection/blocking_pop.cc connection/buffers.cc connection/client.cc
     connection/common.cc connection/connection.cc connection/element_returns.cc
     connection/outstanding_pops.cc connection/packer.cc connection/popped_elements.cc
-    connection/reply_slots.cc connection/scheduler.cc connection/users.cc connection/watched_keys.cc
+    connection/reply_slots.cc connection/resends.cc connection/scheduler.cc connection/users.cc
+    connection/watched_keys.cc
     login/acl_log.cc login/logins.cc login/password_checker.cc login/passwords.cc
     login/rules_watch.cc
     socket/access.cc socket/asio_host.cc socket/event_loop.cc socket/exposure.cc socket/gateway.cc

@@ -18,6 +18,7 @@
 #include "gateway/login/acl_log.h"
 #include "gateway/login/passwords.h"
 #include "gateway/login/permissions.h"
+#include "gateway/reads.h"
 #include "gateway/resp.h"
 #include "net/occasional_log.h"
 #include "service/audit/audit.pb.h"
@@ -58,6 +59,7 @@ struct Session {
   audit::View view = audit::VIEW_LIVE;  // that SELECT chose
   bool lacks_database = false;          // A later SELECT was refused.
   bool linearizable_reads = false;      // CLIENT LINEARIZABLE
+  bool accepts_local_reads = false;     // READONLY
   Transaction transaction;
   WatchedKeys watched;
   Instant connected{};
@@ -98,16 +100,21 @@ struct Subscribers {
 struct Shared {
   explicit Shared(Host& environment) : host(environment) {}
 
+  bool insists_on_linearizable(const Session& session) const {
+    return reads == Reads::kAlwaysLinearizable || session.linearizable_reads;
+  }
   bool reads_linearizably(const Session& session) const {
-    return linearizable_reads || session.linearizable_reads;
+    return insists_on_linearizable(session) ||
+           (reads == Reads::kLinearizable && !session.accepts_local_reads);
   }
 
   Host& host;
   std::function<const Passwords*()> passwords = [] { return nullptr; };  // Null asks for none.
-  bool linearizable_reads = false;                                       // CONFIG SET steward-read
+  Reads reads = Reads::kLinearizable;                                    // CONFIG SET steward-read
   bool accountability = false;                                           // of the cluster behind
   bool any_database = false;
   Duration request_deadline = connect::kRequestDeadline;
+  Duration write_timeout{0};  // as in GatewayOptions
   std::uint32_t max_connections = 10'000;
   std::uint16_t port = 0;
   std::uint64_t next_id = 1;
@@ -130,8 +137,7 @@ struct Shared {
   Instant started = host.now();
   std::map<std::uint64_t, const Session*> sessions;
   std::function<std::vector<std::pair<std::string, std::string>>()> backend_facts;
-  std::function<bool()> tries_quorum_reads = [] { return false; };  // as in connect::Backend
-  std::function<bool()> reaches_cluster = [] { return true; };      // Servers answer reads.
+  std::function<bool()> reaches_cluster = [] { return true; };  // Servers answer reads.
   std::function<bool()> awaits_founding = [] { return false; };
   bool refuses_pops = false;        // The gateway has begun to stop.
   std::optional<Instant> last_pop;  // when a client last got an element, which may be a job

@@ -63,6 +63,8 @@ crypto::Unlock unlock_with(const std::string& file) {
 // All but post() and wait_for() on its own thread.
 class Client::Impl {
  public:
+  explicit Impl(bool local_reads) : local_reads_(local_reads) {}
+
   Status start(connect::ClusterBackendOptions options) {
     deadline_ = options.deadline;
     auto backend = connect::ClusterBackend::open(context_, std::move(options));
@@ -110,6 +112,7 @@ class Client::Impl {
     if (payload.size() > gateway::kMaxRequestCost) {
       return done(Error{ErrorCode::kTooLarge, "a request has at most 1,984 KiB"});
     }
+    kind.is_linearizable = !kind.update && !local_reads_;
     ++open_;
     auto answered = [this, done = std::move(done)](Result<connect::Answer> answer) {
       if (answer) seen_ = std::max(seen_, answer->sequence);
@@ -184,6 +187,7 @@ class Client::Impl {
               "budget of work until the deadline: send fewer at once, or use another key"});
   }
 
+  const bool local_reads_;
   boost::asio::io_context context_{1};
   gateway::AsioHost host_{context_};
   std::unique_ptr<connect::ClusterBackend> backend_;
@@ -206,7 +210,7 @@ Result<Client> Client::open(const ClientOptions& options) {
   if (!site) return bad_input(options.cluster + " has no site " + std::to_string(options.site));
   auto backend = process::backend_of(*own, site->id);
   backend.deadline = options.deadline;
-  auto impl = std::make_unique<Impl>();
+  auto impl = std::make_unique<Impl>(options.local_reads);
   if (Status started = impl->start(std::move(backend)); !started) return started.error();
   return Client(std::move(impl));
 }

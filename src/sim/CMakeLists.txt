@@ -46,7 +46,7 @@ steward_test(sim
     checks/reference_test.cc testing/violations_test.cc budget_test.cc profile_test.cc checks/answer_bound_test.cc
     faults/lost_voter_test.cc checks/failover_bound_test.cc gateways/gateway_pool_test.cc
     gateways/job_records_test.cc gateways/quorum_read_test.cc supported_range_test.cc
-    faults/disaster_test.cc workloads/founding_test.cc
+    faults/disaster_test.cc workloads/founding_test.cc gateways/abandoned_writes_test.cc
   DEPS steward_sim HEADERS wire JOINED
   CI AmbushedRuns.AreTheSameAgain World.ASiteOfOneServerRenewsItsKeyAcrossCrashes
     MissedBound.LateWritesAndVotesMustStillCome)

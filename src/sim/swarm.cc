@@ -28,6 +28,7 @@ class MechanismDraw {
     draw_wide_limits();
     run_.world.skips_spare_votes = chosen("redundant votes are skipped", 2);
     run_.world.throttles = true;
+    run_.world.closes_connections = chosen("a crash closes connections", 2);
     if (options_.profile == Profile::kDense) return draw_family();
     run_.config.cross_site_answers |=
         run_.config.wide == WideProtocol::kPbft && chosen("cross-site answers", 3);
@@ -53,6 +54,7 @@ class MechanismDraw {
     load.reads_counters = chosen("reads of data that changes", 2) || load.reads_linearizably;
     draw_bad_clients();
     draw_raise();
+    load.has_windows = begins_with(Feature::kWriteWindows) && chosen("writes have windows", 2);
     draw_sessions();
     draw_values();
     draw_leases();

@@ -117,6 +117,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
   });
   for (const auto& [id, machine] : machines()) supervisor_.start(*machine);
   cluster_.start_sampling();
+  if (options.closes_connections) cluster_.watch_connections();
 }
 
 void World::stop_clients() {

@@ -30,6 +30,7 @@ struct WorldOptions {
   bool skips_spare_votes = false;
   std::optional<replica::Admission::Limits> admission = {};
   bool throttles = false;
+  bool closes_connections = false;  // Otherwise the peers of a crashed server only meet silence.
   std::size_t bad_client_bytes = 0;
   std::optional<Testbed> testbed = {};  // It replaces the links of the cluster file.
   std::uint32_t cores = 0;              // All servers share them. With 0, each has its own.

@@ -19,6 +19,7 @@ steward_test(scenarios
     repeats_test.cc bad_days_test.cc
     amnesia_test.cc confirmation_test.cc fork_test.cc founding_test.cc interrupted_recovery_test.cc
     lost_chain_test.cc quarantine_test.cc site_restart_test.cc
+    lost_leaders_test.cc write_windows_test.cc
   DEPS steward_sim HEADERS wire JOINED CI ${ci_scenarios} SOAK ${soak_scenarios})
 target_compile_definitions(scenarios_test PRIVATE STORES="${CMAKE_CURRENT_SOURCE_DIR}/stores")
 # The simulator, in which the time goes, gets its copies of templates from here.

@@ -13,8 +13,8 @@
 #include "cli/client/site_client.h"
 #include "cli/cluster/gateway_monitor.h"
 #include "cli/commands.h"
-#include "client/cluster_options.h"
 #include "client/connect/cluster_backend.h"
+#include "client/connect/site_mover.h"
 #include "common/log.h"
 #include "config/gateway_host.h"
 #include "config/units.h"
@@ -41,6 +41,9 @@ struct GatewayFlags {
   std::string host;
   std::optional<std::uint16_t> port;
   bool linearizable = false;
+  bool local_reads = false;
+  bool stays = false;
+  std::string write_timeout = "off";
   bool unnamed_apart = false;
   bool any_database = false;
   bool unprotected = false;
@@ -61,12 +64,13 @@ std::string conditions(const gateway::AccessFiles& access) {
 
 Result<gateway::GatewayOptions> gateway_options(const GatewayFlags& flags,
                                                 const ClusterConfig& cluster,
-                                                const SiteConfig& site, SiteId id) {
+                                                const SiteConfig& site) {
   if (!flags.port && site.gateway_port == 0) {
     return bad_input("site " + site.name + " has no gateway_port in the cluster file: give --port");
   }
   gateway::GatewayOptions listen;
-  listen.servers = client::servers_for(cluster, id).size();
+  // It may talk to all servers, and so may its scout.
+  for (const SiteConfig& each : cluster.sites) listen.servers += 2 * std::size_t{each.members()};
   listen.window_scale = wire::window_scale(cluster);
   listen.host = flags.host;
   if (listen.host.empty()) {
@@ -75,7 +79,15 @@ Result<gateway::GatewayOptions> gateway_options(const GatewayFlags& flags,
     listen.host = config::gateway_host(*file, site);
   }
   listen.port = flags.port.value_or(site.gateway_port);
-  listen.linearizable_reads = flags.linearizable;
+  if (flags.local_reads) listen.reads = gateway::Reads::kLocal;
+  if (flags.linearizable) listen.reads = gateway::Reads::kAlwaysLinearizable;
+  if (flags.write_timeout != "off") {
+    const auto limit = config::parse_duration(flags.write_timeout);
+    if (!limit || *limit < 1s) {
+      return bad_input("--write-timeout takes off, or a time of at least 1s such as 5s");
+    }
+    listen.write_timeout = *limit;
+  }
   listen.accountability = cluster.accountability.enabled;
   listen.unnamed_apart = flags.unnamed_apart;
   listen.access = flags.access;
@@ -105,7 +117,7 @@ int run(const GatewayFlags& flags) {
   if (!found) return process::report(found.error());
   const ClusterConfig* config = &own->config();
   const SiteConfig& site = found->listed;
-  auto listen = gateway_options(flags, *config, site, found->id);
+  auto listen = gateway_options(flags, *config, site);
   if (!listen) return process::report(listen.error());
   const Status logging = process::open_log(flags.log, "gateway " + site.name);
   if (!logging) return process::report(logging.error());
@@ -139,7 +151,8 @@ int run(const GatewayFlags& flags) {
   if (!gateway) return process::report(gateway.error());
   addresses = (*gateway)->addresses();
   describe(own->chain);
-  GatewayMonitor monitor(context, **gateway, **backend, supervisor);
+  connect::SiteMover mover(context, **backend, site.name, !flags.stays);
+  GatewayMonitor monitor(context, **gateway, **backend, mover, supervisor);
   const Status monitored = monitor.start(flags.http, *config, found->id);
   if (!monitored) return process::report(monitored.error());
   log::info("steward {} of cluster {} is listening for Redis clients on {}{}", STEWARD_VERSION,
@@ -182,6 +195,25 @@ void add_access_options(process::Verb verb, gateway::AccessFiles& access) {
   key.needs(certificate);
 }
 
+void add_consistency_options(process::Verb verb, GatewayFlags& flags) {
+  verb.add_flag("--local-reads", flags.local_reads,
+                "Answer reads from the gateway's own site, as READONLY does for one\n"
+                "connection. They are faster and go on in a partition, but can miss\n"
+                "writes of other gateways. By default, reads are linearizable")
+      .envname("STEWARD_LOCAL_READS");
+  verb.add_flag("--linearizable", flags.linearizable,
+                "Keep all reads linearizable, even after READONLY. This overrides\n"
+                "--local-reads. CONFIG SET steward-read changes both");
+  verb.add_option("--write-timeout", flags.write_timeout,
+                  "Stop signing a write once it has waited so long, such as 5s. Set\n"
+                  "this for programs that give up without closing their connection")
+      .envname("STEWARD_WRITE_TIMEOUT");
+  verb.add_flag("--stay", flags.stays,
+                "Never use another site. By default, the gateway moves to one if its\n"
+                "own has ordered nothing for 10 s, and returns when that does again")
+      .envname("STEWARD_STAY");
+}
+
 }  // namespace
 
 void add_gateway(process::Verb app, int& exit_code) {
@@ -218,10 +250,7 @@ void add_gateway(process::Verb app, int& exit_code) {
   verb.add_option("--port", flags->port,
                   "Port to listen on (default: gateway_port in the cluster file)")
       .envname("STEWARD_GATEWAY_PORT");
-  verb.add_flag("--linearizable", flags->linearizable,
-                "Make all reads linearizable. With several sites, they then take as\n"
-                "long as writes. CONFIG SET steward-read changes this for the gateway,\n"
-                "and CLIENT LINEARIZABLE ON chooses it for one connection");
+  add_consistency_options(verb, *flags);
   verb.add_flag("--unnamed-apart", flags->unnamed_apart,
                 "In the Accountability Graph, treat each connection without a name as\n"
                 "a separate user. Do not use this with connection pools, where a\n"

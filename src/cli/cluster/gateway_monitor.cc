@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "client/connect/counters.h"
 #include "process/monitor/counters.h"
 #include "wire/founding_advice.h"
 
@@ -38,6 +39,10 @@ void GatewayMonitor::publish() {
   report.samples.add(monitor::counters::kEpoch, backend_.epoch_number());
   gateway_.measure(report.samples);
   backend_.measure(report.samples);
+  report.samples.add_flag(connect::counters::kAway, mover_.is_away());
+  if (mover_.is_stalled() && gateway_.reads() != gateway::Reads::kLocal) {
+    report.why_not_ready = "reaches no site that orders updates";
+  }
   if (!backend_.has_enough_servers()) report.why_not_ready = "is connected to too few servers";
   if (backend_.awaits_founding()) {
     report.why_not_ready = "waits for the founding of its cluster: " + wire::advise_founding();
@@ -52,7 +57,7 @@ void GatewayMonitor::publish() {
       },
       monitor::Pages::Clock::now());
   if (!endpoint_) return;
-  identity_.site = backend_.site_name();
+  if (!mover_.is_away()) identity_.site = backend_.site_name();
   endpoint_->set_identity(identity_);
   endpoint_->pages().publish([report = std::move(report)] { return report; },
                              monitor::Pages::Clock::now());

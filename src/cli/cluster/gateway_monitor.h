@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "client/connect/cluster_backend.h"
+#include "client/connect/site_mover.h"
 #include "gateway/socket/gateway.h"
 #include "process/monitor/endpoint.h"
 #include "process/supervisor.h"
@@ -17,8 +18,13 @@ class GatewayMonitor {
  public:
   // The arguments must exist for as long as the context runs, and so must this object.
   GatewayMonitor(boost::asio::io_context& context, const gateway::Gateway& gateway,
-                 const connect::ClusterBackend& backend, process::Supervisor& supervisor)
-      : gateway_(gateway), backend_(backend), supervisor_(supervisor), timer_(context) {}
+                 const connect::ClusterBackend& backend, const connect::SiteMover& mover,
+                 process::Supervisor& supervisor)
+      : gateway_(gateway),
+        backend_(backend),
+        mover_(mover),
+        supervisor_(supervisor),
+        timer_(context) {}
 
   // It opens no port if `address` is empty.
   Status start(const std::string& address, const ClusterConfig& config, SiteId site);
@@ -31,6 +37,7 @@ class GatewayMonitor {
 
   const gateway::Gateway& gateway_;
   const connect::ClusterBackend& backend_;
+  const connect::SiteMover& mover_;
   process::Supervisor& supervisor_;
   boost::asio::steady_timer timer_;
   monitor::Identity identity_;

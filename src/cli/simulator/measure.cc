@@ -157,6 +157,7 @@ Result<sim::MeasureOptions> options_of(const MeasureFlags& flags, ClusterConfig&
   if (Status set = set_costs(flags, config, world); !set) return set.error();
   world.cores = flags.cores;
   world.skips_spare_votes = true;
+  world.workload.has_windows = flags.overload_s > 0;  // The papers' clients have none.
   world.workload.total_users = flags.clients;
   world.workload.read_percent = flags.reads;
   world.workload.payload_bytes = flags.payload;

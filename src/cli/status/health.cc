@@ -540,7 +540,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
     health.can_lose =
         readmissions.is_stopped
             ? "It cannot order updates, and will not resume by itself."
-            : "It cannot order updates now; reads go on where enough servers of a site live.";
+            : "It cannot order updates now; local reads go on where enough servers of a site live.";
     return health;
   }
   if (has_forked) {

@@ -34,11 +34,18 @@ class Backend {
 
   // wire/pack.h describes a payload that is `packed`, and its result.
   // Any number may be under way; their order among each other is open. After a failure the update
-  // may or may not have been executed.
+  // may or may not have been executed. It is signed again whenever it misses its window.
   virtual void submit(Bytes payload, bool packed, Callback done) = 0;
-  // It waits for the result however long that takes. A backend that has deadlines overrides it.
+  // The update has no window, and its result is awaited however long that takes. A backend that has
+  // deadlines overrides it.
   virtual void submit_without_deadline(Bytes payload, bool packed, Callback done) {
     submit(std::move(payload), packed, std::move(done));
+  }
+  // The update has one window, around this moment. If it misses that, it fails with kOutsideWindow,
+  // and is never executed. A backend that has windows overrides it.
+  virtual void submit_once(Bytes payload, bool packed, bool has_deadline, Callback done) {
+    if (has_deadline) return submit(std::move(payload), packed, std::move(done));
+    submit_without_deadline(std::move(payload), packed, std::move(done));
   }
   // The payload changes nothing, so it may be executed several times, and the servers do not keep
   // its result at the expense of others.
@@ -48,10 +55,11 @@ class Backend {
 
   // Answered from a state at or after `min_sequence`.
   virtual void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) = 0;
-  // The answer includes every update that has completed anywhere.
-  virtual void query_linearizable(Bytes payload, bool packed, Sequence /*min_sequence*/,
+  // The answer includes every update that has completed anywhere. A backend whose queries can lag
+  // overrides it.
+  virtual void query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
                                   Callback done) {
-    order_read(std::move(payload), packed, std::move(done));
+    query(std::move(payload), packed, min_sequence, std::move(done));
   }
   // Whether such a query is likely to need no ordering now. Otherwise it had better wait among the
   // updates, so that it does not hold up other queries while nothing can be ordered.

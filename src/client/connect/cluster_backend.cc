@@ -7,7 +7,6 @@
 #include <chrono>
 #include <map>
 #include <memory>
-#include <numeric>
 #include <random>
 #include <set>
 
@@ -37,17 +36,6 @@ constexpr Duration kNoDeadline = std::chrono::years(100);
 
 Duration monotonic_time() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
-}
-
-// A quorum of servers in a quorum of sites has each acknowledged write, and those sites may be the
-// smallest ones. As in Redis, the first copy does not count as a replica.
-std::uint32_t write_replicas(const ClusterConfig& config) {
-  std::vector<std::uint32_t> copies;
-  copies.reserve(config.sites.size());
-  for (const SiteConfig& site : config.sites) copies.push_back(site.quorums().quorum());
-  std::ranges::sort(copies);
-  copies.resize(config.quorums().quorum());
-  return std::accumulate(copies.begin(), copies.end(), 0U) - 1;
 }
 
 ClusterBackendOptions with_chain(ClusterBackendOptions options) {
@@ -85,7 +73,8 @@ class ClusterBackend::Impl {
         domain_(wire::domain_of(*options_.directory, options_.config.epoch)),
         servers_(client::servers_for(options_.config, options_.site)),
         client_(client_options(options_, origin_)),
-        watch_(*options_.chain, options_.config.sites.at(options_.site).name),
+        watch_(*options_.chain, options_.config.sites.at(options_.site).name,
+               options_.needs_several_sites),
         asker_(context, {options_.seed, false,
                          [this](const Bytes&, const Bytes& frame) { on_epoch_answer(frame); },
                          [this](const Bytes& server, const std::string& reason) {
@@ -99,55 +88,28 @@ class ClusterBackend::Impl {
   Status connect();
   void watch_later();
 
-  void submit(Bytes payload, bool packed, Duration deadline, Callback done) {
-    begin(updates_, std::move(done));
-    client::Output out;
-    client_.submit(std::move(payload), last_token_, deadline, out, packed);
-    perform(std::move(out));
+  void move_to(const std::string& site, bool needs_several_sites);
+
+  enum class Kind { kUpdate, kRead, kWait };
+  // Calls `begin` with the client, the token of the new request, and the output.
+  template <class Begin>
+  void request(Kind kind, Callback done, const Begin& begin) {
+    Outcomes& outcomes = kind == Kind::kUpdate ? updates_ : (kind == Kind::kRead ? reads_ : waits_);
+    pending_[++last_token_] = {std::move(done), &outcomes, std::chrono::steady_clock::now()};
+    drive([&](client::Output& out) { begin(client_, last_token_, out); });
   }
 
-  void restore(Bytes step, Callback done) {
-    begin(updates_, std::move(done));
-    client::Output out;
-    client_.restore(std::move(step), last_token_, options_.deadline, out);
-    perform(std::move(out));
+  void submit(Bytes payload, bool packed, client::Window window, bool has_deadline, Callback done) {
+    const Duration deadline = has_deadline ? options_.deadline : kNoDeadline;
+    request(Kind::kUpdate, std::move(done), [&](auto& client, auto token, auto& out) {
+      client.submit(std::move(payload), token, deadline, out, packed, window);
+    });
   }
 
-  void reconfigure(Bytes step, Callback done) {
-    begin(updates_, std::move(done));
-    client::Output out;
-    client_.reconfigure(std::move(step), last_token_, options_.deadline, out);
-    perform(std::move(out));
+  void watch_progress() {
+    if (key_status_) drive([this](client::Output& out) { client_.watch_progress(out); });
   }
-
-  void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
-    begin(reads_, std::move(done));
-    client::Output out;
-    client_.query(std::move(payload), min_sequence, last_token_, options_.deadline, out, packed);
-    perform(std::move(out));
-  }
-
-  void query_linearizable(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
-    begin(reads_, std::move(done));
-    client::Output out;
-    client_.query_linearizable(std::move(payload), min_sequence, last_token_, options_.deadline,
-                               out, packed);
-    perform(std::move(out));
-  }
-
-  void order_read(Bytes payload, bool packed, Callback done) {
-    begin(updates_, std::move(done));
-    client::Output out;
-    client_.order_read(std::move(payload), last_token_, options_.deadline, out, packed);
-    perform(std::move(out));
-  }
-
-  void await_signal(wire::SignalWait wait, Callback done) {
-    begin(waits_, std::move(done));
-    client::Output out;
-    client_.await_signal(wait, last_token_, out);
-    perform(std::move(out));
-  }
+  Duration unconfirmed_for() const { return client_.unconfirmed_for(); }
 
   bool is_wide() const { return options_.config.sites.size() > 1; }
 
@@ -176,9 +138,14 @@ class ClusterBackend::Impl {
     std::size_t bytes = 0;
   };
 
-  void begin(Outcomes& outcomes, Callback done) {
-    pending_[++last_token_] = {std::move(done), &outcomes, std::chrono::steady_clock::now()};
+  template <class Step>
+  void drive(const Step& step) {
+    client::Output out;
+    client_.set_time(monotonic_time());
+    step(out);
+    perform(std::move(out));
   }
+  void change_servers();
   void note_reach(ServerIndex server, bool reached, const std::string& reason);
   void note_lies();
   void watch_founding();
@@ -237,11 +204,10 @@ Status ClusterBackend::Impl::connect() {
     callbacks.on_up = [this, server] {
       note_reach(server, true, "");
       was_admitted_ = was_admitted_ || has_enough_servers();
-      client::Output out;
-      out.sends.push_back({{server}, client::EpochWatch::probe()});
-      client_.set_time(monotonic_time());
-      client_.connected(server, out);
-      perform(std::move(out));
+      drive([&](client::Output& out) {
+        out.sends.push_back({{server}, client::EpochWatch::probe()});
+        client_.connected(server, out);
+      });
     };
     callbacks.on_frame = [this, server](const Bytes& frame) { on_frame(server, frame); };
     callbacks.on_down = [this, server, key = channel.server_key](const std::string& reason) {
@@ -250,9 +216,7 @@ Status ClusterBackend::Impl::connect() {
       if (!has_enough_servers()) ask_if_refused(key, reason);
       watch_.disconnected(servers_[server]);
       held_.erase(server);
-      client::Output out;
-      client_.disconnected(server, out);
-      perform(std::move(out));
+      drive([&](client::Output& out) { client_.disconnected(server, out); });
       release_answers();
     };
     auto opened = net::ClientChannel::open(context_, std::move(channel), std::move(callbacks));
@@ -270,6 +234,7 @@ void ClusterBackend::Impl::note_reach(ServerIndex server, bool reached, const st
   const auto [known, first] = reached_.emplace(server, reached);
   if (!first && known->second == reached && has_refused == refuses) return;
   known->second = reached;
+  if (!options_.logs_connections) return;
   const std::string name =
       wire::server_label(options_.config, *options_.directory, servers_[server]);
   if (reached) return log::info("connected to server {}", name);
@@ -366,6 +331,27 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
   const auto message = wire::read<wire::ClientMessage>(frame, "answer about epochs");
   if (!message || !watch_.on_answer(*message)) return;
   const epochs::Epoch& now = watch_.chain().current();
+  change_servers();
+  key_status_ = epochs::check_not_disabled(now, options_.signer->public_key());
+  if (key_status_) {
+    log::info("the cluster is in epoch {}: connecting to the servers of site {}", now.number,
+              now.config.sites[options_.site].name);
+    if (const Status connected = connect(); !connected) log::error("{}", connected.error().message);
+  }
+  if (options_.on_new_epoch) options_.on_new_epoch(watch_.chain());
+  if (!key_status_) give_up();
+}
+
+void ClusterBackend::Impl::move_to(const std::string& site, bool needs_several_sites) {
+  options_.needs_several_sites = needs_several_sites;
+  watch_ = client::EpochWatch(watch_.chain(), site, needs_several_sites);
+  change_servers();
+  client_.restart_watch();
+  if (const Status connected = connect(); !connected) log::error("{}", connected.error().message);
+}
+
+void ClusterBackend::Impl::change_servers() {
+  const epochs::Epoch& now = watch_.chain().current();
   options_.chain = watch_.chain();
   options_.config = now.config;
   options_.directory = now.keys;
@@ -378,14 +364,6 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
   accused_.clear();
   servers_ = client::servers_for(options_.config, options_.site);
   client_.change_servers(client_options(options_, origin_));
-  key_status_ = epochs::check_not_disabled(now, options_.signer->public_key());
-  if (key_status_) {
-    log::info("the cluster is in epoch {}: connecting to the servers of site {}", now.number,
-              now.config.sites[options_.site].name);
-    if (const Status connected = connect(); !connected) log::error("{}", connected.error().message);
-  }
-  if (options_.on_new_epoch) options_.on_new_epoch(watch_.chain());
-  if (!key_status_) give_up();
 }
 
 // No answer can come any more, so every deadline passes now. The client then says of each request
@@ -446,10 +424,7 @@ void ClusterBackend::Impl::set_timer(const client::TimerChange& change) {
     // A timer that had already expired when it was moved reports no error.
     if (error || self.expired()) return;
     timers_.erase(id);
-    client::Output out;
-    client_.set_time(monotonic_time());
-    client_.timer_fired(id, out);
-    perform(std::move(out));
+    drive([&](client::Output& out) { client_.timer_fired(id, out); });
   });
   timers_[change.timer] = std::move(timer);
 }
@@ -463,7 +438,7 @@ void ClusterBackend::Impl::complete(client::Completion completion) {
   if (completion.result) {
     const auto took = std::chrono::steady_clock::now() - request.begun;
     request.outcomes->answered_us.observe(static_cast<std::uint64_t>(took / 1us));
-  } else {
+  } else if (completion.result.error().code != ErrorCode::kOutsideWindow) {
     ++request.outcomes->failed;
     const Error failure = completion.result.error();
     if (!key_status_) {
@@ -491,8 +466,11 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::Impl::facts() c
           {"steward_site", options_.config.sites.at(options_.site).name},
           {"steward_servers", std::to_string(channels_.size())},
           {"steward_servers_connected", std::to_string(connected)},
-          {"steward_write_replicas", std::to_string(write_replicas(options_.config))},
+          {"steward_write_replicas", std::to_string(client::write_replicas(options_.config))},
           {"steward_epoch", std::to_string(watch_.chain().current().number)},
+          {"steward_unconfirmed_seconds", std::to_string(client_.unconfirmed_for() / 1s)},
+          {"steward_refused_writes", std::to_string(client_.windows().refusals())},
+          {"steward_widened_margin_ms", std::to_string(client_.windows().widened_margin_ms())},
           {"steward_sessions", std::to_string(client_.sessions())},
           {"steward_wrong_answers", std::to_string(lies)},
           {"steward_malformed_frames", std::to_string(malformed_)}};
@@ -512,6 +490,9 @@ void ClusterBackend::Impl::measure(metrics::Samples& samples) const {
   }
   samples.add(counters::kMalformedFrames, malformed_);
   samples.add(counters::kSessions, client_.sessions());
+  samples.add(counters::kUnconfirmed, static_cast<std::uint64_t>(client_.unconfirmed_for() / 1s));
+  samples.add(counters::kRefusedWrites, client_.windows().refusals());
+  samples.add(counters::kWidenedMargin, client_.windows().widened_margin_ms());
 }
 
 bool ClusterBackend::Impl::has_enough_servers() const {
@@ -540,24 +521,47 @@ ClusterBackend::ClusterBackend(std::unique_ptr<Impl> impl) : impl_(std::move(imp
 ClusterBackend::~ClusterBackend() = default;
 
 void ClusterBackend::submit(Bytes payload, bool packed, Callback done) {
-  impl_->submit(std::move(payload), packed, impl_->options().deadline, std::move(done));
+  impl_->submit(std::move(payload), packed, client::Window::kRenewed, true, std::move(done));
 }
 void ClusterBackend::submit_without_deadline(Bytes payload, bool packed, Callback done) {
-  impl_->submit(std::move(payload), packed, kNoDeadline, std::move(done));
+  impl_->submit(std::move(payload), packed, client::Window::kNone, false, std::move(done));
+}
+void ClusterBackend::submit_once(Bytes payload, bool packed, bool has_deadline, Callback done) {
+  impl_->submit(std::move(payload), packed, client::Window::kOnce, has_deadline, std::move(done));
 }
 void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Callback done) {
-  impl_->query(std::move(payload), packed, min_sequence, std::move(done));
+  impl_->request(Impl::Kind::kRead, std::move(done), [&](auto& client, auto token, auto& out) {
+    client.query(std::move(payload), min_sequence, token, options().deadline, out, packed);
+  });
 }
 void ClusterBackend::order_read(Bytes payload, bool packed, Callback done) {
-  impl_->order_read(std::move(payload), packed, std::move(done));
+  impl_->request(Impl::Kind::kUpdate, std::move(done), [&](auto& client, auto token, auto& out) {
+    client.order_read(std::move(payload), token, options().deadline, out, packed);
+  });
+}
+void ClusterBackend::order_barrier(Callback done) {
+  impl_->request(Impl::Kind::kUpdate, std::move(done), [&](auto& client, auto token, auto& out) {
+    client.order_barrier(token, options().deadline, out);
+  });
 }
 void ClusterBackend::await_signal(wire::SignalWait wait, Callback done) {
-  impl_->await_signal(wait, std::move(done));
+  impl_->request(Impl::Kind::kWait, std::move(done), [&](auto& client, auto token, auto& out) {
+    client.await_signal(wait, token, out);
+  });
 }
 void ClusterBackend::query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
                                         Callback done) {
-  impl_->query_linearizable(std::move(payload), packed, min_sequence, std::move(done));
+  impl_->request(Impl::Kind::kRead, std::move(done), [&](auto& client, auto token, auto& out) {
+    client.query_linearizable(std::move(payload), min_sequence, token, options().deadline, out,
+                              packed);
+  });
 }
+void ClusterBackend::watch_progress() { impl_->watch_progress(); }
+Duration ClusterBackend::unconfirmed_for() const { return impl_->unconfirmed_for(); }
+void ClusterBackend::move_to(const std::string& site, bool needs_several_sites) {
+  impl_->move_to(site, needs_several_sites);
+}
+const ClusterBackendOptions& ClusterBackend::options() const { return impl_->options(); }
 bool ClusterBackend::tries_quorum_reads() { return impl_->tries_quorum_reads(); }
 
 std::optional<bool> ClusterBackend::keeps_graph() const {
@@ -565,11 +569,15 @@ std::optional<bool> ClusterBackend::keeps_graph() const {
 }
 bool ClusterBackend::is_wide() const { return impl_->is_wide(); }
 void ClusterBackend::restore(Bytes step, Callback done) {
-  impl_->restore(std::move(step), std::move(done));
+  impl_->request(Impl::Kind::kUpdate, std::move(done), [&](auto& client, auto token, auto& out) {
+    client.restore(std::move(step), token, options().deadline, out);
+  });
 }
 
 void ClusterBackend::reconfigure(Bytes step, Callback done) {
-  impl_->reconfigure(std::move(step), std::move(done));
+  impl_->request(Impl::Kind::kUpdate, std::move(done), [&](auto& client, auto token, auto& out) {
+    client.reconfigure(std::move(step), token, options().deadline, out);
+  });
 }
 
 std::vector<std::pair<std::string, std::string>> ClusterBackend::facts() const {

@@ -37,6 +37,7 @@ struct ClusterBackendOptions {
   // `was_admitted` says whether enough servers had ever accepted this backend's connections.
   std::function<void(bool was_admitted)> on_disabled = {};
   std::size_t extra_requests = 0;  // It is added to client::Options::max_outstanding.
+  bool logs_connections = true;
 };
 
 class ClusterBackend : public Backend {
@@ -47,6 +48,7 @@ class ClusterBackend : public Backend {
 
   void submit(Bytes payload, bool packed, Callback done) override;
   void submit_without_deadline(Bytes payload, bool packed, Callback done) override;
+  void submit_once(Bytes payload, bool packed, bool has_deadline, Callback done) override;
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
   void order_read(Bytes payload, bool packed, Callback done) override;
   void query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
@@ -57,6 +59,13 @@ class ClusterBackend : public Backend {
   std::optional<bool> keeps_graph() const override;
   void restore(Bytes step, Callback done);
   void reconfigure(Bytes step, Callback done);
+  // These three are those of client::Client.
+  void order_barrier(Callback done);
+  void watch_progress();
+  Duration unconfirmed_for() const;
+  // From now on it talks to the servers of that site. Its sessions and requests go on.
+  void move_to(const std::string& site, bool needs_several_sites);
+  const ClusterBackendOptions& options() const;  // They follow changes and moves.
   std::vector<std::pair<std::string, std::string>> facts() const override;
   void measure(metrics::Samples& samples) const;
   // These two follow the changes of the configuration.

@@ -29,6 +29,18 @@ inline constexpr metrics::Counter kMalformedFrames{{
 inline constexpr metrics::Gauge kSessions{{
     "gateway_sessions", kObjects, "",
     "The gateway's sessions with the cluster."}};
+inline constexpr metrics::Gauge kUnconfirmed{{
+    "gateway_unconfirmed", kSeconds, "",
+    "For so long the gateway has had no sign that its servers can order updates."}};
+inline constexpr metrics::Gauge kAway{{
+    "gateway_away", kBoolean, "",
+    "Whether the gateway uses another site than its own."}};
+inline constexpr metrics::Counter kRefusedWrites{{
+    "gateway_refused_writes", kUpdates, "",
+    "The servers have refused a write, because it was ordered outside its window."}};
+inline constexpr metrics::Gauge kWidenedMargin{{
+    "gateway_widened_margin", kMilliseconds, "",
+    "The margin that a queue or lasting refusals have given the windows of writes, or 0."}};
 // clang-format on
 
 }  // namespace steward::connect::counters

@@ -62,7 +62,7 @@ void run_config_get(Shared& shared, Session& /*session*/, const kv::Command& com
   add_if_wanted(kMemoryParameter, "");
   add_if_wanted(kEventsParameter, "");
   add_if_wanted(kClientsParameter, std::to_string(shared.max_connections));
-  add_if_wanted(kReadParameter, shared.linearizable_reads ? "linearizable" : "local");
+  add_if_wanted(kReadParameter, shared.reads == Reads::kLocal ? "local" : "linearizable");
 }
 
 kv::Value* setting_in(kv::Value& settings, std::string_view name) {
@@ -106,7 +106,7 @@ void run_config_set(Shared& shared, Session& /*session*/, const kv::Command& com
     }
     linearizable = value == "linearizable";
   }
-  if (linearizable) shared.linearizable_reads = *linearizable;
+  if (linearizable) shared.reads = *linearizable ? Reads::kAlwaysLinearizable : Reads::kLocal;
   kv::set_ok(reply);
 }
 

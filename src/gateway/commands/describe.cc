@@ -284,9 +284,10 @@ InfoText describe_gateway(const Shared& shared, const Session& session,
     info.line("connected_slaves", "0");
   }
   if (info.begin("steward", "Steward")) {
-    info.line("steward_read", shared.linearizable_reads ? "linearizable" : "local");
+    info.line("steward_read", shared.reads == Reads::kLocal ? "local" : "linearizable");
     // CLIENT INFO cannot show this, because some libraries fail on an unknown flag there.
     info.line("steward_client_linearizable", session.linearizable_reads ? "on" : "off");
+    info.line("steward_client_read", shared.reads_linearizably(session) ? "linearizable" : "local");
     info.line("steward_wrong_passwords", std::to_string(shared.wrong_passwords.count()));
     info.line("steward_failed_handshakes", std::to_string(shared.failed_handshakes.count()));
     info.line("steward_foreign_connections", std::to_string(shared.foreign.count()));

@@ -76,6 +76,12 @@ void run_client_linearizable(const LocalCall& call) {
   kv::set_ok(call.reply);
 }
 
+template <bool kAcceptsLocalReads>
+void run_read_choice(const LocalCall& call) {
+  call.session.accepts_local_reads = kAcceptsLocalReads;
+  kv::set_ok(call.reply);
+}
+
 // A gateway with full buffers closes any connection that holds too much of them.
 void run_client_no_evict(const LocalCall& call) {
   const std::string mode = lower_case(call.command.args(2));
@@ -108,6 +114,7 @@ constexpr kv::Flags kAdminFlags{kAdmin, kNoScript, kLoading, kStale};
 constexpr kv::Flags kLoginFlags{kNoScript, kLoading, kStale, kFast, kNoAuth, kAllowBusy};
 constexpr kv::Flags kHelpFlags{kLoading, kStale};
 constexpr kv::Subject kOnCommands = kOnServer + kv::Category::kConnection;
+constexpr kv::Subject kOnCluster{"cluster", kv::Category::kConnection};
 constexpr std::string_view kOnlyOperators = "Is refused, because operators use `steward acl`";
 
 constexpr LocalCommand local(std::string_view name, int arity, Action action, kv::Subject subject,
@@ -207,6 +214,10 @@ constexpr LocalCommand kLocalCommands[] = {
     subscription({.name = "punsubscribe", .of_patterns = true}, "Ends subscriptions to patterns"),
     local("quit", -1, Control::kQuit, kOnConnections, kLoginFlags, {Trait::kServesSubscribers},
           "1.0.0", "Closes the connection"),
+    local("readonly", 1, run_read_choice<true>, kOnCluster, {kLoading, kStale, kFast}, {}, "3.0.0",
+          "Lets this connection read from its own site, which may lag"),
+    local("readwrite", 1, run_read_choice<false>, kOnCluster, {kLoading, kStale, kFast}, {},
+          "3.0.0", "Undoes READONLY"),
     local(
         "reset", 1, Control::kReset, kOnConnections, kLoginFlags,
         {Trait::kEndsWatching, Trait::kChangesView, Trait::kChangesUser, Trait::kServesSubscribers},

@@ -249,6 +249,7 @@ void Client::wait_blocked() {
 
 // A further SUBSCRIBE must not stay in the socket until earlier ones are confirmed.
 void Client::wait_held() {
+  client_wait_.begin(common_.now());
   note_holding();
   if (!finished_ && !common_.stopping && connection_->wants_input() &&
       common_.buffers.may_read(number_, true) > 0) {
@@ -306,6 +307,7 @@ void Client::wake() {
 }
 
 void Client::tick(Duration now) {
+  if (client_wait_.begin_to_watch() && has_sent_write_) note_sent_write();
   if (pops_since_ && has_left_pop()) return end();
   if (pops_since_ && is_paused_ && now - *pops_since_ >= common_.shared.request_deadline) {
     return answered(cluster_is_silent());
@@ -364,6 +366,7 @@ bool Client::read(Budget& budget) {
       break;
     }
     connection_->receive({common_.scratch.data(), size});
+    client_wait_.on_read(size);
     input_mark_ = common_.shared.fan_out->barrier().mark();
     follows_a_pop_ |= common_.pops->follows_a_pop(common_.now());
     budget.input -= size;
@@ -397,12 +400,20 @@ void Client::work(Budget& budget) {
   auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
   if (request) {
     follows_a_pop_ |= common_.pops->follows_a_pop(common_.now());
-    request->may_record_job = request->update && request->is_transaction && follows_a_pop_;
-    const bool is_refused = common_.has_given_up || (common_.stopping && !request->may_record_job);
+    // A pop cannot have given a job to a request that was there before it.
+    if (!is_asking_again_) may_record_job_ = request->is_transaction && follows_a_pop_;
+    request->may_record_job = request->update && may_record_job_;
+    const bool is_refused = common_.has_given_up ||
+                            (common_.stopping && !request->may_record_job) ||
+                            (request->pop && common_.shared.refuses_pops);
+    is_asking_again_ = false;
     if (!is_refused) return begin_request(*std::move(request));
     connection_->complete(stops());
   }
-  follows_a_pop_ &= connection_->has_backlog() || connection_->is_held();
+  if (!connection_->has_backlog() && !connection_->is_held()) {
+    follows_a_pop_ = false;
+    client_wait_.on_idle(common_.now());
+  }
   if (!write(budget)) return;
   if (connection_->has_backlog()) return resume();
   if (connection_->pop().is_asleep()) return wait_blocked();
@@ -420,6 +431,7 @@ void Client::work(Budget& budget) {
 // When the gateway stops, all subscriptions end, so a write need not wait for them.
 void Client::begin_request(Connection::Request request) {
   wait_ = Wait::kAnswer;
+  client_wait_.begin(common_.now());
   if (request.pop) pops_since_ = common_.now();
   const bool would_overtake =
       request.writes && !common_.stopping && common_.shared.fan_out->barrier().blocks(input_mark_);
@@ -432,13 +444,22 @@ Connection::Request Client::take_request() {
   return *std::exchange(request_, std::nullopt);
 }
 
+// Most writes are answered before a tick, and so need no digest.
+void Client::note_sent_write() {
+  has_sent_write_ = true;
+  if (client_wait_.is_watched()) common_.resends.add(number_, connection_->digest_of_request());
+}
+
 // A request takes no room in the scheduler while it pauses.
 void Client::schedule_request() {
   Duration pause = std::exchange(request_->pause, 0ms);
   if (pops_since_ && !common_.pops->admits_more()) pause = std::max(pause, kAdmissionInterval);
   is_paused_ = pause > 0ms;
   if (is_paused_) return after(pause, &Client::end_pause);
-  common_.scheduler.add(number_, request_->update, request_->load, common_.now(),
+  // A read that waits for a barrier must not take the room of those that go on in a partition.
+  const bool needs_order =
+      request_->update || (request_->is_linearizable && !common_.backend.tries_quorum_reads());
+  common_.scheduler.add(number_, needs_order, request_->load, common_.now(),
                         request_->may_record_job);
 }
 
@@ -497,7 +518,9 @@ void Client::answered(const Result<Bytes>& result, std::optional<PoppedElements>
   if (std::exchange(hold_, nullptr)) deadline_.reset();
   request_.reset();
   pops_since_.reset();
-  is_paused_ = false;
+  is_asking_again_ = !result && result.error().code == ErrorCode::kOutsideWindow;
+  if (!is_asking_again_) client_wait_.end(common_.now());
+  has_sent_write_ = is_paused_ = false;
   stall_ = {};
   common_.buffers.forget(number_);
   connection_->complete(result);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "gateway/connection/client_wait.h"
 #include "gateway/connection/common.h"
 #include "gateway/subscriptions/write_barrier.h"
 
@@ -39,6 +40,10 @@ class Client : public std::enable_shared_from_this<Client> {
   // The request that has waited for the scheduler, and the end of it.
   Connection::Request take_request();
   void answered(const Result<Bytes>& result, std::optional<PoppedElements> popped = {});
+  const ClientWait& wait() const { return client_wait_; }
+  const Connection& connection() const { return *connection_; }
+  // The request has left. If it can be taken for the original of a resend, the next tick notes it.
+  void note_sent_write();
 
   // Call it when the gateway begins to stop.
   void refuse_pop();
@@ -100,6 +105,8 @@ class Client : public std::enable_shared_from_this<Client> {
   const std::string address_;
   const std::unique_ptr<Stream> stream_;
   std::unique_ptr<Connection> connection_;  // null once closed
+  ClientWait client_wait_{*stream_};
+  bool has_sent_write_ = false;
   Phase phase_ = Phase::kServing;
   bool doubts_certificate_ = false;  // The authorities have changed since its last check.
   Host::Timer deadline_;             // of the handshake, a pause or a pop
@@ -127,6 +134,8 @@ class Client : public std::enable_shared_from_this<Client> {
   // Some of its unanswered commands came soon after a pop, so its transactions may record a job.
   // It is cleared with the backlog. Only a subscriber or a blocked client reads on before that.
   bool follows_a_pop_ = false;
+  bool may_record_job_ = false;   // This is about the last request.
+  bool is_asking_again_ = false;  // The next request is that one again, which was refused.
 
   WriteBarrier::Mark input_mark_ = 0;  // when its last bytes were read
   WriteBarrier::Hold hold_;            // The request has waited at the barrier since waits_since_.

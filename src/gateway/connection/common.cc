@@ -18,6 +18,12 @@ constexpr Duration kStopInterval = 10ms;
 constexpr Duration kLongestWithdrawal = 1s;
 constexpr Duration kSearchInterval = 100ms;  // for clients that may give way
 
+Error resend_error() {
+  return {ErrorCode::kUnknown,
+          "this write was not executed, because it looks like a resend: the same user has just "
+          "given up on the same write, which may have been executed"};
+}
+
 }  // namespace
 
 Error cluster_is_silent() {
@@ -28,7 +34,6 @@ Common::Common(Host& environment, connect::Backend& service) : host(environment)
   shared.password_checker = std::make_shared<PasswordChecker>(host);
   shared.fan_out = std::make_shared<FanOut>(backend, seen, shared);
   shared.fan_out->pace_by(deliveries);
-  shared.tries_quorum_reads = [this] { return backend.tries_quorum_reads(); };
   shared.backend_facts = [this] {
     auto facts = backend.facts();
     facts.emplace_back("steward_requests_under_way", std::to_string(scheduler.under_way()));
@@ -65,6 +70,7 @@ void Common::tick() {
   for (auto next = clients.begin(); next != clients.end();) (next++)->second->tick(time);
   shared.fan_out->waiters().pass_seconds(kTickInterval.count());
   shared.fan_out->check_confirmation();
+  resends.expire(time);
   pops->tick(time, shared.request_deadline);
   for (const std::uint64_t number : buffers.overdue(now())) {
     Client& client = *clients.at(number);
@@ -145,6 +151,7 @@ void Common::settle() {
 }
 
 void Common::send(std::uint64_t number, Connection::Request request) {
+  if (request.writes && !admit_write(number, request)) return;
   const auto on_answer = while_alive(
       this,
       [this, number](Result<connect::Answer> answer, std::optional<PoppedElements> popped = {}) {
@@ -160,11 +167,64 @@ void Common::send(std::uint64_t number, Connection::Request request) {
                           .reads_values = request.load.values > 0,
                           .has_deadline = !is_awaited,
                           .is_linearizable = request.is_linearizable,
-                          .is_ordered_read = request.update && !request.writes};
+                          .is_ordered_read = request.update && !request.writes,
+                          .is_signed_once = request.has_window()};
   if (weight == Scheduler::Weight::kBulky) {
     return packer_->send_alone(kind, std::move(request.payload), std::move(done));
   }
   packer_->add(kind, std::move(request.payload), std::move(done));
+}
+
+bool Common::has_left(std::uint64_t number) const {
+  const auto found = clients.find(number);
+  return found == clients.end() || found->second->wait().has_given_up(now());
+}
+
+// A write that is not admitted keeps its room in the scheduler until it is answered, as if it had
+// left.
+bool Common::admit_write(std::uint64_t number, const Connection::Request& request) {
+  Client& client = *clients.at(number);
+  if (request.has_window() && has_left(number)) {
+    probe<"gateway drops the write of a client that has given up">();
+    fail_later(number, {ErrorCode::kUnavailable,
+                        "the client has shut down its side of the connection during a long wait: "
+                        "nothing was done"});
+    return false;
+  }
+  const bool is_overdue =
+      client.wait().lasted(now()) >= shared.request_deadline ||
+      (shared.write_timeout > 0s && client.wait().age_of_commands(now()) >= shared.write_timeout);
+  if (request.has_window() && is_overdue) {
+    fail_later(number, {ErrorCode::kUnavailable,
+                        "the cluster has not ordered this write in time: nothing was done"});
+    return false;
+  }
+  if (request.pop) return true;  // The gateway returns what an abandoned pop has taken.
+  const auto claim = resends.empty()
+                         ? std::nullopt
+                         : resends.claim(number, client.connection().digest_of_request());
+  if (!claim) {
+    client.note_sent_write();
+    return true;
+  }
+  probe<"gateway recognises a resend">();
+  if (claim->displaced) fail_later(*claim->displaced, resend_error());
+  if (!claim->must_wait) end_resend(number, true);
+  return false;
+}
+
+void Common::end_resend(std::uint64_t number, bool may_be_executed) {
+  const bool proceeds = !may_be_executed ||
+                        (!has_left(number) && clients.at(number)->connection().is_safe_to_repeat());
+  fail_later(number, proceeds ? Error{ErrorCode::kOutsideWindow, "it has waited for its original"}
+                              : resend_error());
+}
+
+// The caller may be settle(), which must not be entered again.
+void Common::fail_later(std::uint64_t number, Error error) {
+  host.post(while_alive(this, [this, number, failure = std::move(error)] {
+    answered(number, failure, std::nullopt);
+  }));
 }
 
 void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
@@ -174,6 +234,10 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
       found->second->answered(result);
     }
   };
+  const bool may_be_executed = answer.ok() || answer.error().code == ErrorCode::kUnknown;
+  if (const auto resend = resends.end(number, may_be_executed, now())) {
+    end_resend(*resend, may_be_executed);
+  }
   if (answer.ok()) {
     seen = std::max(seen, answer->sequence);
     scheduler.answered(number, answer->result.size(), now());
@@ -187,6 +251,9 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
       tell(number, Error{ErrorCode::kUnavailable,
                          "the gateway is stopping: it returns what this pop has taken"});
     }
+  } else if (answer.error().code == ErrorCode::kOutsideWindow) {
+    scheduler.refused(number, now());
+    tell(number, answer.error());
   } else {
     for (const std::uint64_t waiter : scheduler.failed(number, now())) {
       tell(waiter,

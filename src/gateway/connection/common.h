@@ -13,6 +13,7 @@
 #include "gateway/connection/connection.h"
 #include "gateway/connection/outstanding_pops.h"
 #include "gateway/connection/packer.h"
+#include "gateway/connection/resends.h"
 #include "gateway/connection/scheduler.h"
 #include "gateway/connection/stream.h"
 #include "gateway/login/rules_watch.h"
@@ -65,6 +66,7 @@ class Common : public std::enable_shared_from_this<Common> {
   Buffers buffers;
   Scheduler scheduler;
   std::shared_ptr<OutstandingPops> pops = std::make_shared<OutstandingPops>(backend, seen);
+  Resends resends{[this](std::uint64_t number) { return has_left(number); }};
   Host::Task on_last_admission = [] {};
   bool stopping = false;      // The workers have had their time, and no further command is read.
   bool has_given_up = false;  // The time for a stop is over, so not even a job's record is sent.
@@ -72,6 +74,10 @@ class Common : public std::enable_shared_from_this<Common> {
 
  private:
   void send(std::uint64_t number, Connection::Request request);
+  bool has_left(std::uint64_t number) const;
+  bool admit_write(std::uint64_t number, const Connection::Request& request);
+  void end_resend(std::uint64_t number, bool may_be_executed);
+  void fail_later(std::uint64_t number, Error error);
   void answered(std::uint64_t number, Result<connect::Answer> answer,
                 std::optional<PoppedElements> popped);
   void tick();

@@ -7,6 +7,7 @@
 #include "gateway/commands/local_commands.h"
 #include "gateway/commands/replies.h"
 #include "gateway/commands/selection.h"
+#include "gateway/connection/resends.h"
 #include "gateway/login/logins.h"
 #include "service/commands/command_table.h"
 #include "service/request/reply.h"
@@ -182,11 +183,7 @@ bool Connection::gather(std::size_t work) {
 
 Connection::Request Connection::make_request(std::size_t values) {
   waiting_ = true;
-  const bool is_ordered =
-      slots_.is_ordered() || (slots_.is_linearizable() && !shared_.tries_quorum_reads());
-  // The pieces of a command are queries, which are recent enough if they follow an ordered attempt.
-  if (!exchange_.is_within_command()) was_ordered_ = is_ordered;
-  const kv::Route route{is_ordered, tracks(), author_.name(), session_.view};
+  const kv::Route route{slots_.is_ordered(), tracks(), author_.name(), session_.view};
   // A later part has to name all that the earlier ones have read.
   const bool whole = route.is_ordered && route.is_tracked &&
                      reader_.size() + round_arguments_ >= limits::kMaxDependencies;
@@ -195,7 +192,7 @@ Connection::Request Connection::make_request(std::size_t values) {
   if (pop_.is_reading()) exchange_.act_as_process();
   Request out{exchange_.next(route, shared_.host.wall_clock(), whole ? SIZE_MAX : values),
               pop_.ordered_pop(), request_.atomic()};
-  out.is_linearizable = !was_ordered_ && slots_.is_linearizable();
+  out.is_linearizable = !out.update && slots_.is_linearizable();
   out.writes = out.update && exchange_.writes();
   if (out.pop && route.is_tracked) out.pop->author = author_.name();
   return out;
@@ -301,7 +298,7 @@ void Connection::run_control(Control control) {
       log_out(shared_, session_);
       session_.protocol = Protocol::kResp2;
       session_.name.clear();
-      session_.linearizable_reads = false;
+      session_.linearizable_reads = session_.accepts_local_reads = false;
       session_.select(audit::VIEW_LIVE);
       reader_.reset();
       subscriber_.reset();
@@ -378,7 +375,11 @@ void Connection::run_on_store(const kv::CommandSpec& spec, kv::Command command) 
   if (spec.blocks() && !request_.atomic()) return run_pop(spec, std::move(command));
   Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
   slot.ordered = spec.writes();
-  slot.is_linearizable = live && shared_.reads_linearizably(session_);
+  // The first call of an iteration has been linearizable, and the later ones see no older state.
+  const bool continues =
+      spec.cursor_at > 0 && command.args(spec.cursor_at).find_first_of("123456789") != Bytes::npos;
+  slot.is_linearizable = live && (continues ? shared_.insists_on_linearizable(session_)
+                                            : shared_.reads_linearizably(session_));
   ask_service(spec, std::move(command), std::move(slot));
 }
 
@@ -470,7 +471,12 @@ void Connection::reply(const kv::Value& value) {
 void Connection::complete(const Result<Bytes>& result) {
   if (!waiting_) return;
   waiting_ = false;
+  if (!result.ok() && result.error().code == ErrorCode::kOutsideWindow) {
+    round_closed_ = true;  // It keeps its digest.
+    return;
+  }
   if (!result.ok()) return fill_all(error_text(result.error(), exchange_.writes()));
+  slots_.note_recent_state();
   using Progress = kv::Exchange::Progress;
   google::protobuf::Arena arena;
   auto& response = *kv::Response::default_instance().New(&arena);
@@ -509,6 +515,22 @@ bool Connection::awaits_irrevocable_pop() const {
     if (is_pop(exchange_.spec_of(i))) return true;
   }
   return false;
+}
+
+crypto::Digest Connection::digest_of_request() const {
+  Bytes text;
+  append_framed(text, request_.login());
+  for (const kv::Command& command : request_.commands()) {
+    append_framed(text, command.SerializeAsString());
+  }
+  return crypto::sha256(text);
+}
+
+bool Connection::is_safe_to_repeat() const {
+  for (int i = 0; i < request_.commands_size(); ++i) {
+    if (!only_overwrites({exchange_.spec_of(i), request_.commands(i)})) return false;
+  }
+  return request_.watches_size() == 0;
 }
 
 void Connection::note_pops(const kv::Response& response) {

@@ -31,6 +31,9 @@ class Connection {
     bool writes = false;           // An update may also be an ordered read.
     bool may_record_job = false;   // The Client sets it for a transaction soon after a pop.
     Duration held_for{};           // behind changes of subscriptions
+
+    // A worker that gets an error for the record of its job may exit with the only copy.
+    bool has_window() const { return writes && !may_record_job; }
   };
   // What one call of advance() may do.
   struct Turn {
@@ -70,6 +73,10 @@ class Connection {
   // Whether the unanswered commands include a pop whose elements the gateway could not put back.
   bool awaits_irrevocable_pop() const;
 
+  // Only a request that is under way has these. The first is the same for a resend.
+  crypto::Digest digest_of_request() const;
+  bool is_safe_to_repeat() const;
+
   // About the memory that it takes, with the payload of its request.
   std::size_t held_input() const;
   std::size_t held_replies() const {
@@ -79,7 +86,7 @@ class Connection {
   const Session& session() const { return session_; }
 
   // The result of the request under way: a kv::Response, within an audit::Response if there is
-  // accountability, or why there is none.
+  // accountability, or why there is none. After kOutsideWindow, advance() asks again.
   void complete(const Result<Bytes>& result);
 
   // Bytes to write; the caller empties it.
@@ -147,7 +154,6 @@ class Connection {
   ReplySlots slots_{exchange_, session_.watched, output_};
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;
-  bool was_ordered_ = false;   // the last attempt that was no piece of a command
   bool round_closed_ = false;  // a transaction travels alone
 
   bool waiting_ = false;

@@ -33,6 +33,12 @@ class ConnectionTest : public testing::Test {
     connection_.complete(request.update ? store_.apply(request.payload)
                                         : store_.query(request.payload));
   }
+  bool is_linearizable(BytesView reads) {
+    const auto request = send(reads).value();
+    EXPECT_FALSE(request.update);
+    answer(request);
+    return request.is_linearizable;
+  }
 
   kv::KvStore store_ = kv::new_store();
   Shared shared_{idle_host()};
@@ -49,34 +55,30 @@ TEST_F(ConnectionTest, APipelineThatWritesIsOneUpdate) {
   EXPECT_EQ(output(), "$-1\r\n+PONG\r\n+OK\r\n$1\r\nx\r\n$1\r\n1\r\n");
 }
 
-TEST_F(ConnectionTest, ReadsAreAQueryUnlessTheyMustBeLinearizable) {
-  auto request = send("GET a\nEXISTS a\nINFO\n");
-  ASSERT_TRUE(request.has_value());
-  EXPECT_FALSE(request->update);
-  answer(*request);
-  request = send("CONFIG SET steward-read linearizable\nGET a\nCONFIG SET steward-read local\n");
-  ASSERT_TRUE(request.has_value());
-  EXPECT_TRUE(request->update);
-  answer(*request);
-  request = send("GET a\n");
-  ASSERT_TRUE(request.has_value());
-  EXPECT_FALSE(request->update);
+TEST_F(ConnectionTest, ReadsAreLinearizableUnlessTheConnectionAcceptsLocalOnes) {
+  EXPECT_TRUE(is_linearizable("GET a\nEXISTS a\nINFO\n"));
+  EXPECT_FALSE(is_linearizable("READONLY\nGET a\n"));
+  EXPECT_TRUE(is_linearizable("READWRITE\nGET a\n"));
+  EXPECT_TRUE(is_linearizable("READONLY\nRESET\nGET a\n"));
+  EXPECT_TRUE(is_linearizable("READONLY\nCLIENT LINEARIZABLE ON\nGET a\n"));
+  EXPECT_FALSE(is_linearizable("CLIENT LINEARIZABLE OFF\nGET a\n"));
 }
 
-TEST_F(ConnectionTest, OneConnectionCanChooseLinearizableReads) {
-  const auto ask = [this](const std::string& commands) {
-    const auto request = send(commands).value();
-    answer(request);
-    return std::pair(request.update, request.is_linearizable);
-  };
-  EXPECT_EQ(ask("CLIENT LINEARIZABLE ON\nGET a\n"), std::pair(true, false));
-  EXPECT_FALSE(shared_.linearizable_reads);
-  shared_.tries_quorum_reads = [] { return true; };
-  EXPECT_EQ(ask("GET a\n"), std::pair(false, true));
-  EXPECT_EQ(ask("GET a\nSET a 1\n"), std::pair(true, false));
-  EXPECT_EQ(ask("RESET\nGET a\n"), std::pair(false, false));
-  shared_.linearizable_reads = true;
-  EXPECT_EQ(ask("CLIENT LINEARIZABLE OFF\nGET a\n"), std::pair(false, true));
+TEST_F(ConnectionTest, AGatewayCanChooseForAllItsConnections) {
+  EXPECT_FALSE(is_linearizable("CONFIG SET steward-read local\nGET a\n"));
+  EXPECT_TRUE(is_linearizable("CLIENT LINEARIZABLE ON\nGET a\n"));
+  EXPECT_FALSE(is_linearizable("RESET\nGET a\n"));
+  EXPECT_TRUE(is_linearizable("CONFIG SET steward-read linearizable\nREADONLY\nGET a\n"));
+  EXPECT_TRUE(is_linearizable("CLIENT LINEARIZABLE OFF\nGET a\n"));
+}
+
+TEST_F(ConnectionTest, OnlyTheFirstCallOfAnIterationIsLinearizableByDefault) {
+  for (const std::string scan : {"SCAN", "HSCAN a", "SSCAN a", "ZSCAN a"}) {
+    EXPECT_TRUE(is_linearizable("RESET\n" + scan + " 0\n")) << scan;
+    EXPECT_TRUE(is_linearizable(scan + " +00\n")) << scan;
+    EXPECT_FALSE(is_linearizable(scan + " 17\n")) << scan;
+    EXPECT_TRUE(is_linearizable("CLIENT LINEARIZABLE ON\n" + scan + " 17\n")) << scan;
+  }
 }
 
 TEST_F(ConnectionTest, InfoShowsWhetherThisConnectionHasChosenLinearizableReads) {
@@ -86,9 +88,9 @@ TEST_F(ConnectionTest, InfoShowsWhetherThisConnectionHasChosenLinearizableReads)
   };
   EXPECT_TRUE(shows("", "steward_client_linearizable:off"));
   EXPECT_TRUE(shows("CLIENT LINEARIZABLE ON\n", "steward_client_linearizable:on"));
-  EXPECT_TRUE(shows("", "steward_read:local"));
-  shared_.linearizable_reads = true;
+  EXPECT_TRUE(shows("", "steward_read:linearizable"));
   EXPECT_TRUE(shows("CLIENT LINEARIZABLE OFF\n", "steward_client_linearizable:off"));
+  EXPECT_TRUE(shows("READONLY\n", "steward_client_read:local"));
 }
 
 TEST_F(ConnectionTest, InfoNeedsNoServersUnlessItAsksOnlyForTheirSections) {
@@ -174,8 +176,7 @@ TEST_F(ConnectionTest, FailuresAreToldToEveryCommandThatAsked) {
   ASSERT_TRUE(connection_.advance().has_value());
   connection_.complete(Error{ErrorCode::kUnknown, "who knows"});
   EXPECT_EQ(output(), "+OK\r\n+QUEUED\r\n+QUEUED\r\n-UNKNOWN who knows\r\n");
-  shared_.linearizable_reads = true;
-  EXPECT_TRUE(send("GET a\n")->update);
+  EXPECT_TRUE(send("GET a\n")->is_linearizable);
   connection_.complete(Error{ErrorCode::kUnknown, "who knows"});
   EXPECT_TRUE(output().starts_with("-CLUSTERDOWN ")) << "whoever reads may repeat it";
   ASSERT_TRUE(send("GET a\n").has_value());
@@ -285,14 +286,13 @@ TEST_F(ConnectionTest, KeysBeyondTheBudgetIsServedInPiecesBetweenItsNeighbours) 
   }
 }
 
-TEST_F(ConnectionTest, ThePiecesOfAQuorumReadNeverBecomeLocalReads) {
+TEST_F(ConnectionTest, OnlyTheFirstAttemptOfAReadNeedsTheLatestState) {
   const Bytes prefix(1000, 'a');
   for (int i = 0; i < 1000; ++i) answer(send("SET " + prefix + std::to_string(i) + " v\n").value());
   int requests = 0;
-  shared_.tries_quorum_reads = [&requests] { return requests == 0; };
   for (auto request = send("CLIENT LINEARIZABLE ON\nKEYS " + prefix + "*777\n"); request;
        request = connection_.advance()) {
-    EXPECT_TRUE(request->is_linearizable);
+    EXPECT_EQ(request->is_linearizable, requests == 0);
     answer(*request);
     ++requests;
   }

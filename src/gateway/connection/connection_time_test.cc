@@ -54,8 +54,8 @@ class LaggingTime : public testing::Test {
 };
 
 TEST_F(LaggingTime, ReadsMissTheKeyWithoutWaiting) {
-  for (const bool is_linearizable : {false, true}) {
-    shared_.linearizable_reads = is_linearizable;
+  for (const Reads reads : {Reads::kLocal, Reads::kLinearizable}) {
+    shared_.reads = reads;
     EXPECT_EQ(exchange("GET s\nPTTL s\nKEYS *\n"), "$-1\r\n:-2\r\n*0\r\n");
   }
   EXPECT_EQ(paused_, 0ms);

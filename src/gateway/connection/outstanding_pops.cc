@@ -24,6 +24,8 @@ void OutstandingPops::on_answer(std::list<Entry>::iterator place, Result<connect
     note_progress();
     if (entry.pop) popped = PoppedElements::in(answer->result, *entry.pop);
     if (popped && entry.done) taken_at_ = ticked_at_;
+  } else if (answer.error().code == ErrorCode::kOutsideWindow) {
+    note_progress();
   } else if (entry.pop && answer.error().code == ErrorCode::kUnknown) {
     returns_->note_loss(entry.pop->most_elements, answer.error().message);
   }

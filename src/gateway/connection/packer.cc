@@ -1,5 +1,6 @@
 #include "gateway/connection/packer.h"
 
+#include "gateway/connection/client_wait.h"
 #include "wire/pack.h"
 
 namespace steward::gateway {
@@ -61,9 +62,9 @@ void Packer::flush(Kind kind) {
   for (const Part& part : line.parts) payloads.push_back(part.payload);
   const bool packed = payloads.size() > 1;
   Bytes payload = packed ? wire::pack_of(payloads) : std::move(line.parts.front().payload);
-  auto done = [this, kind,
+  auto done = [this, kind, sent_at = host_.now(),
                parts = std::exchange(line.parts, {})](Result<connect::Answer> answer) mutable {
-    unpack(kind, parts, std::move(answer));
+    unpack(kind, parts, std::chrono::floor<Duration>(host_.now() - sent_at), std::move(answer));
     landed(kind, parts.size());
   };
   send(kind, std::move(payload), packed, while_alive(this, std::move(done)));
@@ -81,6 +82,9 @@ void Packer::landed(Kind kind, std::size_t parts) {
 
 void Packer::send(Kind kind, Bytes payload, bool packed, connect::Backend::Callback done) {
   if (kind.is_ordered_read) return backend_.order_read(std::move(payload), packed, std::move(done));
+  if (kind.is_signed_once) {
+    return backend_.submit_once(std::move(payload), packed, kind.has_deadline, std::move(done));
+  }
   if (!kind.has_deadline) {
     return backend_.submit_without_deadline(std::move(payload), packed, std::move(done));
   }
@@ -92,7 +96,8 @@ void Packer::send(Kind kind, Bytes payload, bool packed, connect::Backend::Callb
 }
 
 // Parts without a result were not executed.
-void Packer::unpack(Kind kind, std::vector<Part>& parts, Result<connect::Answer> answer) {
+void Packer::unpack(Kind kind, std::vector<Part>& parts, Duration took,
+                    Result<connect::Answer> answer) {
   if (parts.size() == 1) return parts.front().done(std::move(answer));
   const auto results = wire::parts_of(answer ? BytesView(answer->result) : BytesView());
   for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -100,6 +105,8 @@ void Packer::unpack(Kind kind, std::vector<Part>& parts, Result<connect::Answer>
       parts[i].done(answer.error());
     } else if (i < results.size()) {
       parts[i].done(connect::Answer{answer->sequence, Bytes(results[i])});
+    } else if (kind.is_signed_once && took >= ClientWait::kLongWait) {  // Its client may have left.
+      parts[i].done(Error{ErrorCode::kOutsideWindow, "its batch has ended before it"});
     } else {
       send_alone(kind, std::move(parts[i].payload), std::move(parts[i].done));
     }

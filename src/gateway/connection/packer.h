@@ -27,6 +27,7 @@ class Packer : public std::enable_shared_from_this<Packer> {
     bool has_deadline = true;      // Only an update can do without.
     bool is_linearizable = false;  // It is set only for a query.
     bool is_ordered_read = false;  // It is set only for an update.
+    bool is_signed_once = false;   // It is set only for a write, as in Backend::submit_once.
     auto operator<=>(const Kind&) const = default;
   };
 
@@ -55,7 +56,7 @@ class Packer : public std::enable_shared_from_this<Packer> {
   void landed(Kind kind, std::size_t parts);
   void flush(Kind kind);
   void send(Kind kind, Bytes payload, bool packed, connect::Backend::Callback done);
-  void unpack(Kind kind, std::vector<Part>& parts, Result<connect::Answer> answer);
+  void unpack(Kind kind, std::vector<Part>& parts, Duration took, Result<connect::Answer> answer);
 
   Host& host_;
   connect::Backend& backend_;

@@ -21,7 +21,7 @@ class ReplySlots {
     enum class Kind { kReady, kService, kInfo, kConfig, kWatch, kCheck, kWithheld };
     Kind kind = Kind::kReady;
     bool ordered = false;          // kService: needs an update
-    bool is_linearizable = false;  // kService: needs an update or a quorum read
+    bool is_linearizable = false;  // kService: needs a state that is newer than the command
     Protocol protocol = Protocol::kResp2;
     Bytes text = {};  // kReady: as written; kInfo: what the gateway knows; kConfig: the kv::Value
     bool memory = false;  // kInfo: which sections follow
@@ -35,6 +35,10 @@ class ReplySlots {
   void add(Slot slot);
   void add_ready(Bytes text);
   void withhold_last() { slots_.back().kind = Slot::Kind::kWithheld; }
+  // An answer has shown such a state for all these slots, and no later read sees an older one.
+  void note_recent_state() {
+    for (Slot& slot : slots_) slot.is_linearizable = false;
+  }
   void note_settings(const kv::Response& response);
   // Writes and removes the slots up to the first one that lacks a value.
   void fill(const google::protobuf::RepeatedPtrField<kv::Value>& values);

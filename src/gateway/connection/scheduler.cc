@@ -146,6 +146,10 @@ void Scheduler::answered(Id id, std::size_t bytes, Duration now) {
   user.value_bytes = std::max(each, user.value_bytes.value_or(0) / 2);
 }
 
+void Scheduler::refused(Id id, Duration now) {
+  progress_[land(id, now).room->update ? 1 : 0] = now;
+}
+
 std::vector<Scheduler::Id> Scheduler::failed(Id id, Duration now) {
   const Flight flight = land(id, now);
   const bool update = flight.room->update;

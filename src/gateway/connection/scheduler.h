@@ -45,6 +45,7 @@ class Scheduler {
 
   // One of them ends each request that has left.
   void answered(Id id, std::size_t bytes, Duration now);
+  void refused(Id id, Duration now);  // The cluster answers, and the request may be added again.
   // If the cluster is down: who has waited in vain, and waits no more.
   std::vector<Id> failed(Id id, Duration now);
 

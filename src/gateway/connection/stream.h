@@ -52,6 +52,8 @@ class Stream {
   virtual bool delivered() = 0;
   // Bytes written that the other side has yet to acknowledge.
   virtual std::size_t undelivered() = 0;
+  // Bytes that have arrived and were not read yet. TLS makes them look somewhat more.
+  virtual std::size_t unread() = 0;
   virtual void close() = 0;
 };
 

@@ -102,7 +102,7 @@ class ListeningGateway final : public Gateway {
                    connect::Backend& backend)
       : context_(context), common_(std::make_shared<Common>(host_, backend)) {
     common_->scheduler.set_window_scale(options.window_scale);
-    common_->shared.linearizable_reads = options.linearizable_reads;
+    common_->shared.reads = options.reads;
     common_->shared.users.unnamed_apart = options.unnamed_apart;
     common_->shared.accountability = options.accountability;
     common_->shared.any_database = options.any_database;
@@ -111,6 +111,7 @@ class ListeningGateway final : public Gateway {
     };
     common_->shared.awaits_founding = options.awaits_founding;
     common_->shared.request_deadline = options.request_deadline;
+    common_->shared.write_timeout = options.write_timeout;
     common_->shared.subscribers.timeout = options.subscriber_timeout;
     common_->max_handshakes = options.max_handshakes;
     common_->shared.subscribers.max_queued_bytes = options.max_queued_bytes;
@@ -148,6 +149,7 @@ class ListeningGateway final : public Gateway {
   }
 
   std::uint16_t port() const override { return common_->shared.port; }
+  Reads reads() const override { return common_->shared.reads; }
   std::string addresses() const override { return address_watch_->describe(); }
   void measure(metrics::Samples& samples) const override {
     measure_clients(*common_, samples);

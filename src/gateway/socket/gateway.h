@@ -11,6 +11,7 @@
 #include "common/result.h"
 #include "common/samples.h"
 #include "common/time.h"
+#include "gateway/reads.h"
 #include "gateway/socket/access.h"
 
 namespace boost::asio {
@@ -22,7 +23,7 @@ namespace steward::gateway {
 struct GatewayOptions {
   std::string host = "127.0.0.1";
   std::uint16_t port = 0;  // 0: any free one
-  bool linearizable_reads = false;
+  Reads reads = Reads::kLinearizable;
   bool accountability = false;               // unless the backend knows
   bool unnamed_apart = false;                // as in Users
   std::uint32_t max_connections = 10'000;    // fewer, if the system does not allow so many
@@ -37,6 +38,8 @@ struct GatewayOptions {
   // 0.
   Duration subscriber_timeout{0};
   Duration request_deadline = connect::kRequestDeadline;  // It should equal the backend's.
+  // A write is signed only for so long after it may have arrived, unless this is 0.
+  Duration write_timeout{0};
   // Whether the backend is connected to enough servers to get an answer.
   std::function<bool()> reaches_cluster = [] { return true; };
   // While it holds, commands that need the cluster fail at once, and name the remedy.
@@ -60,6 +63,7 @@ class Gateway {
 
   virtual std::uint16_t port() const = 0;
   virtual std::string addresses() const = 0;  // on which it listens, for the log
+  virtual Reads reads() const = 0;
   virtual void measure(metrics::Samples& samples) const = 0;
 
   // Refuses pops, and serves everything else until workers have had time to record their jobs. Then

@@ -112,6 +112,11 @@ class SocketStream final : public Stream, private Handshake {
     return static_cast<std::size_t>(bytes);
   }
 
+  std::size_t unread() override {
+    ErrorOf ignored;
+    return socket_.available(ignored);
+  }
+
   void close() override {
     if (session_ && sound_) SSL_shutdown(session_.get());
     ErrorOf ignored;

@@ -122,6 +122,7 @@ class Checker {
   Sequence agreed() const { return agreed_; }  // highest sequence that any server has executed
   Rules rules() const { return reference_->rules(); }  // after that sequence
   bool has_deadlines() const { return reference_->has_deadlines(); }
+  bool time_ticks() const { return reference_->ticks(); }
   std::uint64_t clock_reports() const { return clock_reports_; }
   std::uint64_t updates_executed() const { return updates_; }
   std::uint64_t digests_compared() const { return digests_compared_; }

@@ -128,7 +128,16 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
       agreed = std::max(agreed, time);
     }
   }
+  agreed_ = std::max(agreed_, agreed);
   built_in_of(*service_).advance_time(agreed);
+}
+
+bool Reference::misses_service(const wire::Update& update) {
+  const bool is_barrier = update.is_barrier() && rules_.has(Feature::kReadBarriers);
+  const bool has_window = update.margin_ms() > 0 && rules_.has(Feature::kWriteWindows);
+  ticks_ = ticks_ || is_barrier || has_window;
+  return is_barrier || (has_window && (agreed_ > update.stamp_ms() + update.margin_ms() ||
+                                       agreed_ + update.margin_ms() < update.stamp_ms()));
 }
 
 bool Reference::admit(Sequence sequence, const wire::Update& update) {
@@ -260,6 +269,7 @@ std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& u
     take_restore_step(update);
     return std::nullopt;
   }
+  if (misses_service(update)) return std::nullopt;
   is_new_ = false;
   if (!rules_.has(Feature::kRestoreIntoEmptyStore)) restore_id_.clear();
   std::optional<Bytes> result = execute_other(update, encoded, is_read_only);

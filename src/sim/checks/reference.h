@@ -35,9 +35,10 @@ class Reference {
   void compare_with(CollectionCheck& check);
   void begin_batch();
   void end_batch();
-  // The result, or nullopt for an update that is repeated, out of order, of an expired session or
-  // a step of a restore or of a change of the configuration. Simulated read-only clients only try
-  // to write, so their updates have no effect and an empty result.
+  // The result, or nullopt for an update that is repeated, out of order, of an expired session, is
+  // a barrier, misses its window, or is a step of a restore or of a change of the configuration.
+  // Simulated read-only clients only try to write, so their updates have no effect and an empty
+  // result.
   std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded,
                                bool is_read_only);
 
@@ -45,6 +46,7 @@ class Reference {
   void report_clock(Sequence sequence, const wire::Update& report, const ClusterConfig& config,
                     const crypto::KeyDirectory& keys);
   bool has_deadlines() const;
+  bool ticks() const { return ticks_; }  // Servers never stop reporting their clocks then.
 
   // A complete restore gives the state of a new service that has executed these updates.
   void expect_restore(std::vector<wire::Update> history, NewStateMachine new_service) {
@@ -67,6 +69,7 @@ class Reference {
   bool admit(Sequence sequence, const wire::Update& update);
   std::optional<Bytes> execute_other(const wire::Update& update, BytesView encoded,
                                      bool is_read_only);
+  bool misses_service(const wire::Update& update);
   bool takes_restore() const;
   void take_restore_step(const wire::Update& update);
   void restore(bool takes_snapshots_rules);
@@ -83,6 +86,8 @@ class Reference {
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;
   std::map<Bytes, UnixMs> clocks_;  // by server
+  UnixMs agreed_ = 0;
+  bool ticks_ = false;
   std::vector<wire::Update> restored_;
   NewStateMachine new_service_;
   Bytes restore_id_;  // It is empty unless a restore is under way.

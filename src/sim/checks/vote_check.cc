@@ -11,10 +11,12 @@ namespace steward::sim {
 namespace {
 
 // A server announces the end of its recovery once it has computed that from its witnesses' answers.
+// It tells each peer in a message of its own. One that only catches up asks all at once for a
+// checkpoint, in the same words.
 bool announces_bounds(const step::Outgoing& sent) {
   wire::Introduction body;
-  return sent.kind == wire::KIND_INTRODUCTION && body.ParseFromString(sent.body) &&
-         body.has_awaited() && !body.awaited().heard();
+  return sent.kind == wire::KIND_INTRODUCTION && sent.to.size() == 1 &&
+         body.ParseFromString(sent.body) && body.has_awaited() && !body.awaited().heard();
 }
 
 }  // namespace

@@ -7,6 +7,7 @@ namespace steward::sim {
 namespace {
 
 constexpr Duration kSampleInterval{1'000'000};
+constexpr Duration kRedialInterval = 50ms;
 
 }  // namespace
 
@@ -110,6 +111,20 @@ void Cluster::sample() {
     if (machine->is_member()) machine->checker().server_status(id, machine->server().status());
   }
   env_.events.after(kSampleInterval, [this] { sample(); });
+}
+
+// Even servers that are cut off learn it, so the news also comes where it is of no use.
+void Cluster::watch_connections() {
+  env_.events.after(kRedialInterval, [this] { watch_connections(); });
+  for (const auto& [key, peer] : hosts_) {
+    const bool is_lost = !peer->running();
+    if (is_lost ? !lost_.insert(key).second : lost_.erase(key) == 0) continue;
+    for (const auto& [unused, other] : hosts_) {
+      if (other == peer || !other->running() || !other->is_member()) continue;
+      const auto id = chain_.epochs().at(other->epoch())->keys->find_server(key);
+      if (id) other->lose_peer(*id, is_lost);
+    }
+  }
 }
 
 void Cluster::check_states() {

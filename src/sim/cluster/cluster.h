@@ -59,6 +59,8 @@ class Cluster {
   // From now on the cluster shows each server's status to the checker once a second, and records
   // the longest queues of any one machine.
   void start_sampling();
+  // From now on the running servers learn within 50 ms that a peer has stopped, or is back.
+  void watch_connections();
   std::size_t max_backlog() const { return max_backlog_; }
   std::uint64_t max_queued_events() const { return max_queued_events_; }
   void check_states();  // The checker compares the states of the members that run.
@@ -76,6 +78,7 @@ class Cluster {
   std::map<ServerId, std::unique_ptr<Machine>> machines_;
   std::vector<std::unique_ptr<Machine>> others_;
   std::map<Bytes, Machine*> hosts_;
+  std::set<Bytes> lost_;  // The others have been told that these have stopped.
   std::map<ServerId, Twin> twins_;
   std::vector<std::unique_ptr<Machine>> former_twins_;  // Queued events may still refer to them.
   std::size_t max_backlog_ = 0;

@@ -511,6 +511,10 @@ void Machine::leave() {
   step(std::make_shared<std::optional<replica::Input>>(replica::Leaving{}));
 }
 
+void Machine::lose_peer(ServerId peer, bool is_lost) {
+  step(std::make_shared<std::optional<replica::Input>>(replica::PeerLoss{peer, is_lost}));
+}
+
 void Machine::rest(std::set<Bytes> clients) {
   step(std::make_shared<std::optional<replica::Input>>(replica::Resting{std::move(clients)}));
 }

@@ -110,8 +110,9 @@ class Machine {
 
   // Its empty store and its first run begin as a founding leaves them.
   void skip_founding();
-  void start();                                              // from what its disk holds
-  void crash(Random& random);                                // loses what was not durable
+  void start();                // from what its disk holds
+  void crash(Random& random);  // loses what was not durable
+  void lose_peer(ServerId peer, bool is_lost);
   void leave();                                              // The running server gets SIGTERM.
   bool has_handed_over() const { return has_handed_over_; }  // since then
   // The process of a server that does not run may be about to open its store again. This ends it.

@@ -59,7 +59,7 @@ void GatewayProcess::start() {
   backend_.restart(deadline);
   common_ = std::make_shared<gateway::Common>(host_, backend_);
   common_->shared.request_deadline = deadline;
-  common_->shared.linearizable_reads = random_.below(4) == 0;
+  if (random_.below(2) == 0) common_->shared.reads = gateway::Reads::kLocal;
   common_->start();
 }
 
@@ -130,6 +130,10 @@ const gateway::Session* GatewayProcess::session_of(const std::string& address) c
 }
 
 Sequence GatewayProcess::newest_seen() const { return is_running() ? common_->seen : 0; }
+
+bool GatewayProcess::reads_linearizably() const {
+  return is_running() && common_->shared.reads != gateway::Reads::kLocal;
+}
 
 std::uint64_t GatewayProcess::log_position() const { return common_->shared.fan_out->position(); }
 

@@ -39,6 +39,7 @@ class GatewayProcess {
   // Checks use these to know when a user must have been told something.
   const gateway::Session* session_of(const std::string& address) const;  // It may be null.
   Sequence newest_seen() const;                                          // It reads no older state.
+  bool reads_linearizably() const;
   std::uint64_t log_position() const;
   std::uint64_t rules_version() const;
   bool knows_of_no_rules() const;  // It has learned that there have never been any.

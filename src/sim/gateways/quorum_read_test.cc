@@ -31,16 +31,12 @@
 namespace steward::sim {
 namespace {
 
-// It serves one quorum read, and then says that linearizable reads need ordering. A query that does
-// not demand the latest state gets an empty one.
+// A query that demands neither the latest state nor one as recent gets an empty one.
 class LaggingBackend final : public connect::Backend {
  public:
   explicit LaggingBackend(gateway::Host& host) : host_(host) {}
 
   void submit(Bytes /*payload*/, bool /*packed*/, Callback /*done*/) override { ADD_FAILURE(); }
-  void order_read(Bytes payload, bool /*packed*/, Callback done) override {
-    answer("ordered", {++sequence_, latest_.apply_from({"gateway", {}}, payload)}, done);
-  }
   void query_linearizable(Bytes payload, bool /*packed*/, Sequence /*least*/,
                           Callback done) override {
     answer("quorum", {sequence_, latest_.query_from("gateway", payload)}, done);
@@ -49,7 +45,6 @@ class LaggingBackend final : public connect::Backend {
     if (least < sequence_) return answer("stale", {least, empty_.query(payload)}, done);
     answer("recent", {sequence_, latest_.query_from("gateway", payload)}, done);
   }
-  bool tries_quorum_reads() override { return routes_.empty(); }
   void await_signal(wire::SignalWait /*wait*/, Callback /*done*/) override {}
   bool is_wide() const override { return false; }
   std::vector<std::pair<std::string, std::string>> facts() const override { return {}; }
@@ -100,7 +95,7 @@ class LinearizableKeys : public testing::Test {
 };
 
 // The reply outgrows the first reservation, and the search outgrows the budget of one KEYS.
-TEST_F(LinearizableKeys, PiecesAfterAnOrderedSecondAttemptSeeNoOlderState) {
+TEST_F(LinearizableKeys, LaterAttemptsAndPiecesSeeNoOlderState) {
   const Bytes prefix(1000, 'a');
   std::multiset<Bytes> expected;
   for (int i = 0; i < 1000; ++i) {
@@ -112,8 +107,7 @@ TEST_F(LinearizableKeys, PiecesAfterAnOrderedSecondAttemptSeeNoOlderState) {
   const std::vector<std::string>& routes = backend_.routes();
   ASSERT_GT(routes.size(), 3U);
   EXPECT_EQ(routes[0], "quorum");
-  EXPECT_EQ(routes[1], "ordered");
-  EXPECT_THAT(std::vector(routes.begin() + 2, routes.end()), testing::Each("recent"));
+  EXPECT_THAT(std::vector(routes.begin() + 1, routes.end()), testing::Each("recent"));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "common/probe.h"
@@ -139,6 +140,9 @@ void RedisWriter::submit(std::vector<CommandWords> pipeline) {
   pipeline_ = std::move(pipeline);
   least_state_ = process().newest_seen();
   least_shared_ = counts_.highest[process().clients().beside(0).site];
+  if (process().reads_linearizably()) {
+    least_shared_ = std::ranges::max(counts_.highest | std::views::values);
+  }
   for (const CommandWords& command : pipeline_) {
     if (command[0] == "SET") own_.unconfirmed_texts.insert(command[2]);
     if (command[0] == "INCR" && command[1] == own_key("count")) ++own_.unconfirmed_raises;
@@ -176,7 +180,7 @@ void RedisWriter::on_watched(const CommandWords& command, const kv::Value& reply
   }
   if (command[0] == "WATCH") return;
   watched_count_ = count_in_reply(reply);
-  if (watched_count_ < least_shared_) complain("reads an older state than its gateway has shown");
+  if (watched_count_ < least_shared_) complain("reads an older state than a user has been shown");
   submit(draw_transaction(true));
 }
 
@@ -248,7 +252,7 @@ void RedisWriter::check_shared(const kv::Values& replies, bool raises) {
   if (replies.values_size() < 2) return complain("gets a wrong reply to a script");
   const std::int64_t count = count_in_reply(replies.values(0));
   if (count != count_in_reply(*replies.values().rbegin())) complain("sees a part of a transaction");
-  if (count < least_shared_) complain("reads an older state than its gateway has shown");
+  if (count < least_shared_) complain("reads an older state than a user has been shown");
   if (raises && !counts_.raised_to.insert(count).second) complain("gets the count of another user");
   least_shared_ = count;
   std::int64_t& highest = counts_.highest[process().clients().beside(0).site];

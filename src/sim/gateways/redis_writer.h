@@ -18,7 +18,8 @@ namespace steward::sim {
 // What the writers of a run have been told of the shared counters.
 struct SharedCounts {
   std::set<std::int64_t> raised_to;
-  std::map<SiteId, std::int64_t> highest;  // No later read at the same gateway may show less.
+  // No later read at the same gateway may show less, and no linearizable read at any gateway.
+  std::map<SiteId, std::int64_t> highest;
 };
 
 class RedisWriter final : public RedisUser {

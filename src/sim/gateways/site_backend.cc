@@ -45,13 +45,27 @@ void SiteBackend::submit(Bytes payload, bool packed, Callback done) {
 }
 
 void SiteBackend::submit_without_deadline(Bytes payload, bool packed, Callback done) {
+  send_awaited(std::move(payload), packed, client::Window::kNone, std::move(done));
+}
+
+void SiteBackend::submit_once(Bytes payload, bool packed, bool has_deadline, Callback done) {
+  constexpr client::Window kOnce = client::Window::kOnce;
+  if (!has_deadline) return send_awaited(std::move(payload), packed, kOnce, std::move(done));
+  send({.payload = std::move(payload), .is_packed = packed, .deadline = deadline_, .window = kOnce},
+       std::move(done));
+}
+
+void SiteBackend::send_awaited(Bytes payload, bool packed, client::Window window, Callback done) {
   const std::uint64_t number = next_awaited_++;
   Awaited& awaited = awaited_[number] = {std::move(done)};
   for (const BytesView part : packed ? wire::parts_of(payload) : std::vector<BytesView>{payload}) {
     const auto request = pop_or_return_in(part);
     if (request && jobs_ != nullptr) awaited.excuses.push_back(jobs_->excuse_for(*request));
   }
-  send({std::move(payload), packed, std::chrono::years(100)},
+  send({.payload = std::move(payload),
+        .is_packed = packed,
+        .deadline = std::chrono::years(100),
+        .window = window},
        std::bind_front(&SiteBackend::end_awaited, this, number));
 }
 

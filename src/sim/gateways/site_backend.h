@@ -26,6 +26,7 @@ class SiteBackend final : public connect::Backend {
 
   void submit(Bytes payload, bool packed, Callback done) override;
   void submit_without_deadline(Bytes payload, bool packed, Callback done) override;
+  void submit_once(Bytes payload, bool packed, bool has_deadline, Callback done) override;
   void order_read(Bytes payload, bool packed, Callback done) override;
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
   void query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
@@ -55,6 +56,7 @@ class SiteBackend final : public connect::Backend {
     std::vector<JobLedger::Excuse> excuses = {};
   };
 
+  void send_awaited(Bytes payload, bool packed, client::Window window, Callback done);
   void end_awaited(std::uint64_t number, const Result<connect::Answer>& answer);
   void send(SiteClients::Request request, Callback done);
   SiteClients::Completed delayed(SiteClients::Completed completed);

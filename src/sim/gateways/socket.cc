@@ -42,6 +42,7 @@ class Socket::GatewayEnd final : public gateway::Stream {
   bool has_hung_up() override { return socket_->has_hung_up_ || socket_->is_reset_; }
   bool delivered() override { return socket_->is_reset_ || undelivered() == 0; }
   std::size_t undelivered() override { return socket_->unacknowledged_; }
+  std::size_t unread() override { return socket_->input_.size(); }
 
   void close() override {
     socket_->is_closed_ = true;

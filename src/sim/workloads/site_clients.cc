@@ -35,6 +35,7 @@ client::Options client_options(SiteId site, const Environment& env, const Worklo
   options.max_outstanding =
       users_of(site, env.config.sites.size(), workload) + kMostOperators + workload.other_requests;
   if (!workload.as_gateway) options.few_timeout = Duration(0);
+  if (!workload.has_windows) options.margin = Duration(0);
   return options;
 }
 
@@ -294,7 +295,7 @@ void SiteClients::ask(std::size_t index) {
     const Bytes between = with_provenance(index, packed_read_payload(user), false);
     user.payload = wire::pack_of({user.payload, between, user.payload});
   }
-  client::Client& client = clients_[index % clients_.size()];
+  client::Client& client = process_at(index);
   user.extra_delay = client.extra_delay();
   client::Output output;
   if (user.reading && workload_.reads_linearizably) {
@@ -376,7 +377,7 @@ void SiteClients::order(Bytes payload, Completed completed, bool packed) {
 void SiteClients::request(Request request, Completed completed) {
   const client::Token token = users_.size() + next_nonce_++;
   asked_[token] = {request.payload, !request.reads_from, std::move(completed), env_.events.now()};
-  client::Client& client = clients_.front();
+  client::Client& client = process_at(0);
   client::Output output;
   if (request.is_linearizable) {
     client.query_linearizable(std::move(request.payload), request.reads_from.value(), token,
@@ -388,7 +389,8 @@ void SiteClients::request(Request request, Completed completed) {
     client.query(std::move(request.payload), *request.reads_from, token, request.deadline, output,
                  request.is_packed);
   } else {
-    client.submit(std::move(request.payload), token, request.deadline, output, request.is_packed);
+    client.submit(std::move(request.payload), token, request.deadline, output, request.is_packed,
+                  request.window);
   }
   perform(client, std::move(output));
 }
@@ -400,7 +402,7 @@ bool SiteClients::tries_quorum_reads() const {
 void SiteClients::submit_as(std::size_t writer, Bytes payload, Duration deadline, Done done) {
   const client::Token token = users_.size() + next_nonce_++;
   asked_[token] = {payload, true, with_result(std::move(done)), env_.events.now()};
-  client::Client& client = clients_[writer % clients_.size()];
+  client::Client& client = process_at(writer);
   client::Output output;
   client.submit(std::move(payload), token, deadline, output);
   perform(client, std::move(output));
@@ -545,6 +547,12 @@ void SiteClients::send(std::size_t process, const client::Send& send) {
   };
   if (!send.message.has_query() || env_.costs.read == Duration(0)) return carry();
   env_.events.after(env_.costs.read, carry);
+}
+
+client::Client& SiteClients::process_at(std::size_t number) {
+  client::Client& client = clients_[number % clients_.size()];
+  client.set_time(env_.events.now());
+  return client;
 }
 
 void SiteClients::perform(client::Client& client, client::Output output) {

@@ -42,6 +42,9 @@ struct Workload {
   bool is_spread = false;
   std::uint32_t other_requests = 0;  // A site may have so many outstanding besides its users'.
   bool reads_linearizably = false;   // This needs `reads_counters`.
+  // Writes have windows, and agreed time ticks. Servers of an old version would not understand
+  // them.
+  bool has_windows = false;
 };
 
 class SiteClients {
@@ -99,6 +102,7 @@ class SiteClients {
     std::optional<Sequence> reads_from = {};  // An update has none.
     bool is_linearizable = false;
     bool is_ordered_read = false;
+    client::Window window = client::Window::kRenewed;
   };
   void request(Request request, Completed completed);
   bool tries_quorum_reads() const;
@@ -170,6 +174,7 @@ class SiteClients {
   void order_completed(const client::Completion& completion);
   void check_read(const User& user, const Bytes& result, Sequence sequence);
   void check_linearizable(const User& user, const kv::Response& response);
+  client::Client& process_at(std::size_t number);  // It tells that process the time.
   void perform(client::Client& client, client::Output output);
 
   const SiteId site_;

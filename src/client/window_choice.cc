@@ -1,0 +1,87 @@
+#include "client/window_choice.h"
+
+#include <algorithm>
+
+#include "common/probe.h"
+
+namespace steward::client {
+namespace {
+
+// A write that is asked for so soon after a refusal may be the same one again.
+constexpr Duration kRepeatWithin = 2s;
+// Answers that follow each other more closely show a queue, and not an outage or a failover.
+constexpr Duration kLongestGapOfQueue = 1500ms;
+// Twice as much still fits, whatever the clocks say.
+constexpr std::uint64_t kLongestDistanceMs = std::uint64_t{1} << 62;
+
+}  // namespace
+
+// Agreed time stands still in a stall. The estimate must go on then, or a new write would get an
+// earlier window than one that its client has abandoned. So only progress begins a new period.
+bool WindowChoice::observe(UnixMs agreed, Duration now) {
+  if (agreed <= latest_) return false;
+  latest_ = agreed;
+  const std::int64_t lead =
+      static_cast<std::int64_t>(std::min(agreed, kLongestDistanceMs)) - now / 1ms;
+  if (!lead_ms_ || now - period_began_ >= kPeriod) {
+    earlier_lead_ms_ = lead_ms_;
+    lead_ms_ = lead;
+    period_began_ = now;
+  }
+  lead_ms_ = std::max(*lead_ms_, lead);
+  const std::int64_t calm_periods = (now - needed_at_) / kPeriod;
+  widened_ms_ >>= std::min<std::int64_t>(calm_periods, 63);
+  needed_at_ += calm_periods * kPeriod;
+  return true;
+}
+
+wire::WriteWindow WindowChoice::window_for(Duration asked_at, Duration least_margin) const {
+  const auto lead = std::max(lead_ms_, earlier_lead_ms_);
+  const std::int64_t stamp = lead ? *lead + asked_at / 1ms : 0;
+  return {.stamp = static_cast<UnixMs>(std::max<std::int64_t>(stamp, 0)),
+          .margin_ms = std::max(static_cast<std::uint64_t>(least_margin / 1ms), widened_ms_)};
+}
+
+void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at, UnixMs agreed,
+                             Duration now) {
+  observe(agreed, now);
+  follow_queue(asked_at, now);
+  // Without an estimate, the distance says nothing about the delay.
+  const std::uint64_t distance = window.stamp == 0 ? 0 : window.distance_to(agreed);
+  if (window.contains(agreed)) {
+    if (window.margin_ms <= widened_ms_) widen_for(distance, now);
+    return;
+  }
+  ++refusals_;
+  if (window.stamp == 0) return;
+  // While agreed time is stuck, even a rare writer has to get through.
+  if (!series_ || (asked_at > series_->last + kRepeatWithin && agreed != series_->agreed)) {
+    series_ = {.first = now};
+  }
+  series_->last = now;
+  series_->agreed = agreed;
+  // The writes that one outage has delayed were all asked for before the first was refused.
+  if (asked_at < series_->first || now - series_->first < kPatience) return;
+  probe<"lasting refusals widen the margin">();
+  widen_for(distance, now);
+}
+
+// Refusals would send everything through the queue twice, so it does not wait for any. The queue
+// may still be growing, so the margin is four times the wait.
+void WindowChoice::follow_queue(Duration asked_at, Duration now) {
+  if (!answered_at_ || now - *answered_at_ >= kLongestGapOfQueue) answers_since_ = now;
+  answered_at_ = now;
+  const bool has_queued = now - std::max(asked_at, answers_since_) >= kLongestGapOfQueue &&
+                          answers_since_ - asked_at < kLongestGapOfQueue;
+  if (!has_queued) return;
+  probe<"queue of writes widens the margin">();
+  widen_for(static_cast<std::uint64_t>(2 * (now - asked_at) / 1ms), now);
+}
+
+void WindowChoice::widen_for(std::uint64_t distance_ms, Duration now) {
+  if (distance_ms <= widened_ms_ / 3) return;
+  widened_ms_ = std::max(widened_ms_, 2 * std::min(distance_ms, kLongestDistanceMs));
+  needed_at_ = now;
+}
+
+}  // namespace steward::client

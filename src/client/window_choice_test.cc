@@ -1,0 +1,79 @@
+#include "client/window_choice.h"
+
+#include <gtest/gtest.h>
+
+namespace steward::client {
+namespace {
+
+class WindowChoiceTest : public testing::Test {
+ protected:
+  static constexpr UnixMs kStart = 1'700'000'000'000;
+  static constexpr Duration kMargin = 3s;
+
+  WindowChoiceTest() { choice_.observe(kStart, now_); }
+
+  UnixMs true_time() const { return kStart + static_cast<UnixMs>(now_ / 1ms); }
+  wire::WriteWindow window() const { return choice_.window_for(now_, kMargin); }
+  // It returns whether a write that is ordered after `delay` is executed.
+  bool write(Duration delay) {
+    const Duration asked_at = now_;
+    const wire::WriteWindow chosen = window();
+    now_ += delay;
+    const UnixMs agreed = stuck_at_.value_or(true_time());
+    choice_.on_answer(chosen, asked_at, agreed, now_);
+    return chosen.contains(agreed);
+  }
+
+  WindowChoice choice_;
+  Duration now_{0};
+  std::optional<UnixMs> stuck_at_;
+};
+
+TEST_F(WindowChoiceTest, AStaleAnswerAfterAStallDoesNotResetTheStamp) {
+  for (; now_ < 200s; now_ += 1s) choice_.observe(kStart, now_);
+  choice_.observe(kStart + 1000, now_);
+  EXPECT_EQ(window().stamp, true_time());
+}
+
+TEST_F(WindowChoiceTest, AnEstimateThatIsAheadIsForgotten) {
+  for (; now_ < 70s; now_ += 1s) choice_.observe(true_time() - 2000, now_);
+  EXPECT_EQ(window().stamp, true_time() - 2000);
+}
+
+TEST_F(WindowChoiceTest, OneOutageWidensNothing) {
+  const wire::WriteWindow old = window();
+  for (now_ = 20s; now_ < 30s; now_ += 1s) choice_.on_answer(old, 0s, true_time(), now_);
+  EXPECT_TRUE(write(100ms));
+  now_ += 60s;
+  EXPECT_FALSE(write(20s));
+  EXPECT_EQ(window().margin_ms, 3000U);
+}
+
+TEST_F(WindowChoiceTest, NeitherDoSeveralWithoutAWriteInBetween) {
+  for (int outage = 0; outage < 3; ++outage, now_ += 16s) EXPECT_FALSE(write(12s));
+  EXPECT_EQ(window().margin_ms, 3000U);
+}
+
+TEST_F(WindowChoiceTest, AQueueThatMovesWidensTheMarginBeforeAnyRefusal) {
+  const wire::WriteWindow burst = window();
+  for (now_ = 100ms; now_ <= 3s; now_ += 100ms) choice_.on_answer(burst, 0s, true_time(), now_);
+  EXPECT_EQ(window().margin_ms, 12'000U);
+  EXPECT_EQ(choice_.refusals(), 0U);
+}
+
+TEST_F(WindowChoiceTest, AQueueOfTenSecondsCostsTwoRefusalsAndTheMarginReturns) {
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(write(10s), i >= 2) << i;
+  EXPECT_EQ(window().margin_ms, 20'000U);
+  for (int i = 0; i < 1000; ++i) EXPECT_TRUE(write(100ms));
+  EXPECT_EQ(window().margin_ms, 3000U);
+}
+
+TEST_F(WindowChoiceTest, AgreedTimeThatIsAYearAheadPausesWritesOnce) {
+  stuck_at_ = kStart + UnixMs{365} * 86'400'000;
+  for (int i = 0; i < 10'000; ++i) write(250ms);
+  EXPECT_LE(choice_.refusals(), 2U + WindowChoice::kPatience / 250ms);
+  EXPECT_TRUE(write(250ms));
+}
+
+}  // namespace
+}  // namespace steward::client

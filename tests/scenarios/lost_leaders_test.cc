@@ -1,0 +1,117 @@
+// How long writes pause after one failure, now that servers act on closed connections and on the
+// silence of a site, and what must not move the lead.
+
+#include <algorithm>
+
+#include "sim/testing/world_case.h"
+
+namespace steward::sim {
+namespace {
+
+// A common client library sends its command again after 5 s.
+constexpr Duration kLongestPause = 4s;
+
+class LostLeaders : public WorldCase, public testing::WithParamInterface<NamedCluster> {
+ protected:
+  void start(Duration think = 50ms) {
+    config_ = GetParam().config;
+    WorldOptions options;
+    options.workload = {.users = 1, .think = think, .read_percent = 0, .has_windows = true};
+    options.closes_connections = true;
+    world_ = *World::make(config_, options);
+    world_->start_clients();
+    world_->run_for(4s);
+  }
+
+  // It returns the longest wait of a user outside that site, within the next 8 s.
+  Duration longest_wait(std::optional<SiteId> but = {}) {
+    Duration longest{0};
+    for (int step = 0; step < 800; ++step) {
+      world_->run_for(10ms);
+      for (SiteId site = 0; site < config_.sites.size(); ++site) {
+        const auto since = world_->clients(site).waiting_since();
+        if (since && site != but) longest = std::max(longest, world_->now() - *since);
+      }
+    }
+    return longest;
+  }
+  void silence(SiteId site) {
+    for (const ServerId id : world_->cluster().servers_of(site)) world_->inject(Pause{id});
+  }
+};
+
+TEST_P(LostLeaders, NoServerThatCrashesPausesWritesForLong) {
+  for (const ServerId id : {ServerId{0, 0}, {0, 1}, {1, 0}, {1, 1}}) {
+    start();
+    world_->inject(Crash{id});
+    EXPECT_LT(longest_wait(), kLongestPause) << to_string(id);
+  }
+}
+
+// An update that only the silent leader has got must be repeated before its timeout can begin.
+TEST_P(LostLeaders, AServerThatFallsSilentCostsAtMostARepeatAndATimeout) {
+  const auto& timeouts = GetParam().config.timeouts;
+  const Duration bound = timeouts.client_retry + timeouts.view_change + 500ms;
+  for (const ServerId id : {ServerId{0, 0}, {0, 1}, {1, 0}, {1, 1}}) {
+    start();
+    world_->inject(Pause{id});
+    EXPECT_LT(longest_wait(), bound) << to_string(id);
+  }
+}
+
+TEST_P(LostLeaders, ASilentLeaderSiteIsReplacedBeforeAnyTimeout) {
+  for (const Duration think : {Duration(50ms), Duration(4s)}) {
+    start(think);
+    silence(0);
+    EXPECT_LT(longest_wait(0), 3s) << think / 1ms << " ms between writes";
+    EXPECT_EQ(status({1, 0}).leader_site(), 1U);
+  }
+}
+
+// Each would otherwise come back with a lasting suspicion, and together they are a quorum.
+TEST_P(LostLeaders, SitesThatAreCutOffInTurnSuspectNobody) {
+  start();
+  for (const SiteId site : {1U, 2U}) {
+    world_->inject(CutSite{site, true});
+    world_->run_for(3s);
+    world_->heal();
+    world_->run_for(5s);
+  }
+  EXPECT_EQ(status({1, 0}).wide_view(), 0U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Architectures, LostLeaders,
+                         testing::Values(NamedCluster{"composed", test_cluster(3, 4)},
+                                         NamedCluster{"steward",
+                                                      test_cluster(3, 4, LocalProtocol::kPbft,
+                                                                   WideProtocol::kSteward)}),
+                         testing::PrintToStringParamName());
+
+class LostLeader : public WorldCase {
+ protected:
+  LostLeader() {
+    make(test_cluster(1, 4));
+    world_->run_for(1s);
+  }
+};
+
+TEST_F(LostLeader, IsReplacedOnceTwoServersHaveLostTheirConnections) {
+  world_->machine({0, 3}).lose_peer({0, 0}, true);
+  world_->run_for(3s);
+  EXPECT_EQ(status({0, 1}).local_view(), 0U) << "that server may be faulty";
+  world_->machine({0, 2}).lose_peer({0, 0}, true);
+  world_->run_for(100ms);
+  EXPECT_EQ(status({0, 1}).local_view(), 1U);
+}
+
+TEST_F(LostLeader, StaysIfTheFirstConnectionIsBack) {
+  world_->machine({0, 3}).lose_peer({0, 0}, true);
+  world_->machine({0, 3}).lose_peer({0, 0}, false);
+  world_->run_for(2s);
+  world_->machine({0, 2}).lose_peer({0, 0}, true);
+  world_->run_for(2s);
+  EXPECT_EQ(status({0, 1}).local_view(), 0U);
+}
+
+}  // namespace
+}  // namespace steward::sim
