@@ -51,6 +51,7 @@ cluster_test(compression quick)
 cluster_test(cross_site quick)
 cluster_test(init quick)
 cluster_test(maintenance quick)
+cluster_test(partition ci)
 cluster_test(quorum_reads quick)
 cluster_test(trusted quick)
 

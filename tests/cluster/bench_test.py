@@ -55,7 +55,7 @@ class Bench(unittest.TestCase):
             for figure in ("small", "5,000 members", "memory at 5,000 members", "DEL"):
                 self.assertGreater(values[command, figure], 0)
 
-    def test_wide_makes_every_write_cross_the_links(self) -> None:
+    def test_wide_makes_every_request_cross_the_links(self) -> None:
         said, rows = self.bench("wide")
         self.assertGreaterEqual(float(re.findall(r"They had ([\d.]+) ms", said)[0]), 100)
         self.assertEqual([(row["Connections"], row["Client's site"]) for row in rows
@@ -64,7 +64,8 @@ class Bench(unittest.TestCase):
         measured = {(row["Store"], row["Load"]) for row in rows}
         self.assertLessEqual({("Steward", "100/s, pool"), ("Steward", "100/s, shared")}, measured)
         for store in ("Steward", "Steward protocol"):
-            self.assertLessEqual({(store, "full links, JSON"), (store, "full links, random")}, measured)
+            self.assertLessEqual({(store, "full links, JSON"), (store, "full links, random"),
+                                  (store, "linearizable reads")}, measured)
         for row in rows:
             self.assertGreaterEqual(float(row["Median"].removesuffix(" ms")), 100, row)
 

@@ -35,6 +35,7 @@ class TwelveServers(ClusterCase):
             servers = [one for one in health["servers"] if one["reachable"]]
             self.assertEqual({(one["local_view"], one["wide_view"]) for one in servers}, {(0, 0)})
             before, executed = executed, max(one["updates_executed"] for one in servers)
+            executed -= sum(one["counters"].get("server.clock: reported", 0) for one in servers)
             self.assertGreater(executed, before)
 
 

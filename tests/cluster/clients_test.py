@@ -26,10 +26,9 @@ class Clients:
 
     def test_redis_cli(self):
         self.assertEqual(self.cli(0, "SET", "cli:greeting", "hello world"), "OK\n")
-        self.assertEqual(self.cli(2, "CONFIG", "SET", "steward-read", "linearizable"), "OK\n")
         self.assertEqual(self.cli(2, "GET", "cli:greeting"), "hello world\n")
         self.assertEqual(self.cli(2, "-3", "GET", "cli:missing"), "\n")
-        self.assertEqual(self.cli(2, "CONFIG", "SET", "steward-read", "local"), "OK\n")
+        self.assertEqual(self.cli(2, stdin="READONLY\nGET cli:greeting\n"), "OK\nhello world\n")
         self.assertIn("steward_wrong_answers:0", self.cli(1, "INFO", "steward"))
         self.assertEqual(self.cli(1, stdin="MULTI\nINCR cli:n\nINCR cli:n\nEXEC\n").split(),
                          ["OK", "QUEUED", "QUEUED", "1", "2"])

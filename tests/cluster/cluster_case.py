@@ -50,6 +50,7 @@ class ClusterCase(unittest.TestCase):
     topology = ()
     top = ()
     clients = ()  # more than there are by themselves
+    gateway_options = ()
 
     @classmethod
     def setUpClass(cls):
@@ -59,6 +60,7 @@ class ClusterCase(unittest.TestCase):
                                        cls.sites, cls.shaped, cls.ordering, cls.crypto,
                                        cls.timeouts, cls.topology, cls.top)
         cls.addClassCleanup(cls.cluster.stop)
+        cls.cluster.gateway_options = cls.gateway_options
         cls.cluster.write_file()
         cls.cluster.make_keys(*(f"--client={name}" for name in cls.clients))
         cls.start()
@@ -105,6 +107,16 @@ class ClusterCase(unittest.TestCase):
 
     def wait_equal(self):
         return wait_for("all servers have the same digest at the same sequence", self.equal)
+
+    def client_updates(self):
+        """The executed updates without the clock reports, which go on in an idle cluster. Compare
+        two results only if no server has started or stopped between them."""
+        def count():
+            servers = self.wait_equal().values()
+            return max(one.updates for one in servers) - sum(one.clock_reports() for one in servers)
+
+        # A report counts before it is executed.
+        return wait_for("no report is under way", lambda: (first := count()) == count() and [first])[0]
 
 
 class Writer:

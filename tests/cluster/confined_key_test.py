@@ -37,7 +37,8 @@ FORBIDDEN_AT_GATEWAY = ["subscribe own:news hidden:news", "psubscribe *",
 HARMLESS = ["keys *", "scan 0 count 100000", "dbsize", "time", "pubsub channels", "randomkey", "wait 0 0",
             f"script exists {RELAY_SHA}", "ping", "echo x", "hello 2", "auth root x", "select 0",
             "client list", "command count", "config get *", "info everything", "acl list", "multi",
-            "exec", "multi", "discard", "unwatch", "unsubscribe", "punsubscribe", "reset", "quit"]
+            "exec", "multi", "discard", "unwatch", "unsubscribe", "punsubscribe", "readonly",
+            "readwrite", "reset", "quit"]
 
 # The name of a collection ends in the letter of its type.
 FILL = {".h": f"hset K.h m {SECRET}", ".l": f"rpush K.l m {SECRET}", ".s": f"sadd K.s m {SECRET}",

@@ -1,4 +1,4 @@
-"""Workers and subscribers at a site that is cut off, while the other sites go on."""
+"""Workers and subscribers at a site that is cut off and whose gateways stay, while the other sites go on."""
 
 import threading
 import unittest
@@ -16,6 +16,8 @@ class CutOffClients(HttpCase, MessageCase):
     topology = ("shape = true", 'wide_latency = "1ms"')
     timeouts = ('view_change = "1s"', 'client_retry = "500ms"', 'link = "500ms"')
     clients = ("strict",)
+    # A pop begins with a read. If that waited for a barrier, no pop would be left unanswered.
+    gateway_options = ("--stay", "--local-reads")
 
     def metric(self, name):
         return self.value("chennai", f"steward_gateway_{name}")
@@ -37,7 +39,7 @@ class CutOffClients(HttpCase, MessageCase):
 
     def test_no_job_is_lost_and_subscribers_can_learn_of_the_cut(self):
         producer = self.connect(0)
-        port = self.cluster.start_gateway(2, "strict", "--subscriber-timeout", "10s")
+        port = self.cluster.start_gateway(2, "strict", "--subscriber-timeout", "10s", "--stay")
         strict, lenient = (self.subscribe(one, "news") for one in (self.connect(port=port), self.connect(2)))
         self.connect(2).command("LPUSH", "busy", *JOBS)
         self.cluster.cut(2)
@@ -59,7 +61,7 @@ class CutOffClients(HttpCase, MessageCase):
 
         self.cluster.cut(2, heal=True)
         self.expect_message(lenient, "news", "meanwhile")
-        wait_for("the elements are back", lambda: self.metric("returned_elements_total") > 0
+        wait_for("the late pops are refused", lambda: self.metric("refused_writes_total") > 0
                  and self.metric("unanswered_pops") == self.metric("elements_to_return") == 0)
         stop.set()
         for queue, group in workers.items():

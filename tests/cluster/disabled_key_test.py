@@ -107,7 +107,7 @@ class SiteDown(DisabledCase):
     sites = 3
 
     def test_a_gateway_learns_it_from_another_site(self) -> None:
-        redis = self.start_gateway("running", self.own_file("running"))
+        redis = self.start_gateway("running", self.own_file("running"), "--stay")
         self.cluster.kill_server(0, 0)
         self.disable("running")
         self.expect_refusals(redis, "running")

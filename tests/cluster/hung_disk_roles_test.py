@@ -26,6 +26,12 @@ class TrustedSite(HungDiskCase):
 class IdleTrustedNode(HungDiskCase):
     local = "trusted"
 
+    @classmethod
+    def start(cls):
+        """A gateway would make agreed time tick, and each tick is written to the disk."""
+        for server in cls.cluster.live_servers():
+            cls.cluster.start_server(*server)
+
     def test_it_notices_without_writes_and_without_its_log_and_can_be_stopped(self):
         unit, port = self.restart_as_unit(0, 0)
         wait_for("all is well", lambda: not self.cluster.health()[1]["problems"])

@@ -92,18 +92,15 @@ class JobQueue(MessageCase):
         unanswered = {b"%d:%d" % (lost, len(self.acknowledged[lost]))}.intersection(done)
         self.assertCountEqual(done, [b"unfinished", *unanswered, *itertools.chain(*self.acknowledged)])
 
-    def updates(self):
-        return self.wait_equal()[0, 0].updates
-
     def test_idle_waiters_do_not_poll(self):
         waiters = {f"idle:{number}".encode(): self.connect(1) for number in range(20)}
         for key, waiter in waiters.items():
             waiter.send([("BLPOP", key, 0)])
 
         def rests():
-            before = self.updates()
+            before = self.client_updates()
             time.sleep(RENEWAL_S / 2)
-            return self.updates() == before
+            return self.client_updates() == before
 
         wait_for("the servers execute no update between two renewals", rests)
         self.connect(2).pipeline([("LPUSH", key, "job") for key in waiters])

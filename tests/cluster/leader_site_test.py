@@ -52,6 +52,7 @@ class LeaderSite(ClusterCase):
     topology = ('shape = true', 'wide_latency = "1ms"')
     timeouts = ('view_change = "1s"', 'client_retry = "1s"', 'link = "500ms"')
     ordering = (f"wide_checkpoint_interval = {INTERVAL}",)
+    gateway_options = ("--stay",)  # Their progress then shows that of their sites.
 
     CUT = 1
 

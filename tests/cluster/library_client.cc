@@ -1,6 +1,6 @@
 // Sends commands through steward::Client.
 //
-//   library_client CLUSTER KEYS NAME SITE
+//   library_client CLUSTER KEYS NAME SITE [--local-reads]
 //
 // Each line of standard input is a command with tabs between its words. The commands before an
 // empty line are in flight together. For each of them the program then prints a line: "+" and the
@@ -11,6 +11,7 @@
 #include <future>
 #include <iostream>
 #include <sstream>
+#include <string_view>
 
 namespace {
 
@@ -41,13 +42,17 @@ std::future<std::string> start(steward::Client& client, const std::string& line)
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 5) {
-    std::cerr << "usage: library_client CLUSTER KEYS NAME SITE\n";
+  const bool local_reads = argc == 6 && std::string_view(argv[5]) == "--local-reads";
+  if (argc != 5 && !local_reads) {
+    std::cerr << "usage: library_client CLUSTER KEYS NAME SITE [--local-reads]\n";
     return 1;
   }
   const auto site = static_cast<steward::SiteId>(std::strtoul(argv[4], nullptr, 10));
-  auto client =
-      steward::Client::open({.cluster = argv[1], .keys = argv[2], .name = argv[3], .site = site});
+  auto client = steward::Client::open({.cluster = argv[1],
+                                       .keys = argv[2],
+                                       .name = argv[3],
+                                       .site = site,
+                                       .local_reads = local_reads});
   if (!client) {
     std::cerr << client.error().message << '\n';
     return 1;

@@ -185,9 +185,6 @@ class ManyWatches(ClusterCase):
     def confirmed(self):
         return int(self.program.ask("confirmed"))
 
-    def updates(self):
-        return max(server.updates for server in self.cluster.status().values())
-
     def test_new_and_resumed_ones_share_their_renewals(self):
         for number in range(40):
             self.keep_watch(f"idle:{number}:")
@@ -195,9 +192,9 @@ class ManyWatches(ClusterCase):
         begun = time.monotonic_ns()
         self.ask("watch last:", "watching")
         self.assertGreater(self.confirmed(), begun)
-        before, period_later = self.updates(), time.monotonic_ns() + 5 * 10**9
+        before, period_later = self.client_updates(), time.monotonic_ns() + 5 * 10**9
         wait_for("the watch is renewed", lambda: self.confirmed() > period_later)
-        self.assertLess(self.updates() - before, 30)
+        self.assertLess(self.client_updates() - before, 30)
 
     def test_none_is_confirmed_while_the_servers_are_silent(self):
         self.ask("watch a:", "watching")

@@ -52,7 +52,7 @@ class HttpCase(ClusterCase):
                 cls.start_server(name)
         for number, site in enumerate(cluster.sites):
             cluster.gateway_ports[number] = cluster.start_gateway(
-                number, f"gateway-{site}", "--http", str(cls.ports[site]))
+                number, f"gateway-{site}", "--http", str(cls.ports[site]), *cls.gateway_options)
         for name, port in cls.ports.items():
             wait_for(f"{name} is ready", lambda: fetch(port, "/ready") == (200, "ready\n"))
 

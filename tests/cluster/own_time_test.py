@@ -20,6 +20,7 @@ class OwnTime(ClusterCase):
     def test_a_session_stays_expired_while_the_leader_hangs(self):
         leader = (0, self.cluster.status()[0, 0].local_view % 4)
         with self.redis() as redis:
+            redis.command("READONLY")  # A linearizable read might wait for the next leader.
             redis.command("SET", "s", "user", "PX", "300")
             self.cluster.pause_server(*leader)
             self.addCleanup(self.cluster.resume_server, *leader)

@@ -26,6 +26,7 @@ def kill_with_children(process):
 class Programs(MessageCase):
     local = "pbft"
     topology = ("shape = true", 'wide_latency = "1ms"')
+    clients = ("staying",)
 
     @classmethod
     def setUpClass(cls):
@@ -84,10 +85,13 @@ class Programs(MessageCase):
         return sorted(map(int, file.read_text().split())) if file.exists() else []
 
     def test_workers_lose_no_job_while_their_site_is_cut_off_for_three_minutes(self):
-        start_celery = partial(self.spawn, self.far, sys.executable, "-m", "celery",
+        port = self.cluster.start_gateway(2, "staying", "--stay")
+        self.addCleanup(self.cluster.kill_gateway, "staying")
+        redis, far = self.connect(port=port), f"redis://127.0.0.1:{port}/0"
+        start_celery = partial(self.spawn, far, sys.executable, "-m", "celery",
                                "--app=celery_tasks", "worker")
         self.enqueue_notes(0, 100)
-        sidekiq, celery = self.spawn(self.far, "sidekiq", "-r", "./sidekiq_jobs.rb"), start_celery()
+        sidekiq, celery = self.spawn(far, "sidekiq", "-r", "./sidekiq_jobs.rb"), start_celery()
         wait_for("both have begun", lambda: self.notes("sidekiq") and self.notes("celery"))
         self.cluster.cut(2)
         self.addCleanup(self.cluster.cut, 2, heal=True)
@@ -102,7 +106,6 @@ class Programs(MessageCase):
         # jobs that it held when they are an hour old, so the test makes them older.
         celery.terminate()
         celery.wait(PATIENCE_S)
-        redis = self.connect(2)
         wait_for("all results have arrived", lambda: b"unanswered_pops:0" in redis.command("INFO"))
         for tag in redis.command("ZRANGE", "unacked_index", 0, -1):
             redis.command("ZADD", "unacked_index", 1, tag)

@@ -28,7 +28,6 @@ class QuorumReads(ClusterCase):
 
         def write_and_read(key):
             with self.redis() as writer, Redis("127.0.0.1", port, PATIENCE_S) as reader:
-                reader.command("CLIENT", "LINEARIZABLE", "ON")
                 for _ in range(100):
                     written = writer.command("INCR", key)
                     stale.append(int(reader.command("GET", key) or 0) < written)
@@ -45,14 +44,13 @@ class QuorumReads(ClusterCase):
         self.addCleanup(self.cluster.start_server, 0, 3)
         with self.redis() as redis:
             redis.command("SET", "greeting", "hello")
-            self.assertEqual(redis.command("CLIENT", "LINEARIZABLE", "ON"), b"OK")
 
             # A busy machine can make a read time out, after which it is rightly ordered.
             def orders_nothing():
-                before = self.wait_equal()[0, 0].updates
+                before = self.client_updates()
                 for _ in range(20):
                     self.assertEqual(redis.command("GET", "greeting"), b"hello")
-                return self.wait_equal()[0, 0].updates == before
+                return self.client_updates() == before
 
             wait_for("twenty reads need no update", orders_nothing)
 

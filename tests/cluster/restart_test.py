@@ -22,9 +22,7 @@ class Restart(LoadedCase):
         self.wait_equal()
         for site, writer in enumerate(reversed(self.writers)):
             with self.redis(site) as redis:
-                redis.command("CONFIG", "SET", "steward-read", "linearizable")
                 writer.verify(self, redis)
-                redis.command("CONFIG", "SET", "steward-read", "local")
             if not failures_allowed:
                 self.assertEqual(writer.failed, 0)
 

@@ -17,11 +17,12 @@ def ask(port, times, *command):
 class Sessions(ClusterCase):
     local = "pbft"
     sites = 1
+    gateway_options = ("--local-reads",)  # A linearizable read is ordered if it takes long.
 
     @classmethod
     def start(cls):
         cls.cluster.start()
-        second = cls.cluster.start_gateway(0, f"gateway-{cls.cluster.sites[0]}", "--linearizable")
+        second = cls.cluster.start_gateway(0, f"gateway-{cls.cluster.sites[0]}")
         cls.ports = (cls.cluster.gateway_ports[0], second)
         wait_for("the gateways listen", lambda: all(map(cls.listens, cls.ports)))
 
@@ -38,9 +39,11 @@ class Sessions(ClusterCase):
         self.count_beside_readers(self.ports[1], 30)
 
     def test_large_reads_are_not_ordered(self):
-        before = self.wait_equal()[0, 0].updates
+        for port in self.ports:  # Until agreed time ticks, idle gateways order barriers.
+            ask(port, 1, "DEL", "large")
+        before = self.client_updates()
         self.count_beside_readers(self.ports[0], 30)
-        self.assertEqual(self.wait_equal()[0, 0].updates - before, 101)
+        self.assertEqual(self.client_updates() - before, 101)
 
     def test_writes_go_on_whichever_follower_hangs(self):
         """tests/scenarios counts the time-outs."""

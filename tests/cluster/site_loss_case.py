@@ -18,8 +18,10 @@ SHORT_TIMEOUTS = ('view_change = "1s"', 'client_retry = "500ms"', 'link = "500ms
 
 
 def is_served(port: int, *command: str) -> bool:
-    """A gateway that serves nothing stays silent, or says that the cluster is down."""
+    """A gateway that serves nothing stays silent, or says that the cluster is down. Reads are
+    local, because a linearizable one would fail already for lack of an order."""
     with Redis("127.0.0.1", port, timeout_s=3) as redis:
+        redis.command("READONLY")
         try:
             redis.command(*command)
         except TimeoutError:
@@ -171,6 +173,10 @@ class SiteLossCase(ClusterCase):
     def check_that_it_counts(self, site: int, lost_next: int, count: int) -> None:
         """The site has every write, and is part of the only quorum that remains."""
         self.wait_healthy()
+        wait_for("the gateway listens", lambda: self.listens(self.cluster.gateway_ports[site]))
+        with self.redis(site) as redis:
+            own = f"steward_site:{self.cluster.sites[site]}".encode()
+            wait_for("the gateway uses its own site", lambda: own in redis.command("INFO", "steward"))
         self.cluster.kill_servers(self.servers(lost_next))
         self.assertEqual(self.count(site), count + 1)
 

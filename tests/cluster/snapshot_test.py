@@ -70,6 +70,10 @@ class SnapshotCase(unittest.TestCase):
         wait_for_gateways(cluster)
         return cluster
 
+    def unused_cluster(self, sites):
+        """It has no gateways, because they would make agreed time tick."""
+        return self.cluster("paxos", "single", sites, program=[STEWARD, "server"])
+
     @staticmethod
     def redis(cluster, site=0):
         return Redis("127.0.0.1", cluster.gateway_ports[site], timeout_s=PATIENCE_S)
@@ -328,7 +332,7 @@ class Refusing(SnapshotCase):
         cluster = self.cluster("paxos", "single", 1)
         self.small_snapshot(cluster)
         cluster.stop()
-        new = self.cluster("paxos", "single", 1)
+        new = self.unused_cluster(1)
         self.assertEqual(len(list(self.snapshot.iterdir())), 5)
         for path in self.snapshot.iterdir():
             content = path.read_bytes()
@@ -404,7 +408,7 @@ class Refusing(SnapshotCase):
         self.assertIn("too few servers certify", self.refusal_of_stale_snapshot(cluster))
 
     def test_a_site_that_has_executed_nothing_gives_no_snapshot(self):
-        cluster = self.cluster("paxos", "single", 3)
+        cluster = self.unused_cluster(3)
         cluster.kill_servers([(1, 0), (2, 0)])
         self.assertIn("executed nothing", self.refusal_of_stale_snapshot(cluster))
 
@@ -428,6 +432,7 @@ class Refusing(SnapshotCase):
             self.assertIn("a restore is under way", json.dumps(health))
             with self.redis(new) as redis, ThreadPoolExecutor() as pool:
                 if local == "trusted":
+                    redis.command("READONLY")
                     self.assertIsNone(redis.command("GET", "large:0"))
                 else:
                     write = pool.submit(redis.command, "APPEND", "large:0", "x")

@@ -7,7 +7,7 @@ import subprocess
 import time
 import unittest
 
-from cluster_case import PATIENCE_S, ClusterCase, ClusterError, wait_for
+from cluster_case import PATIENCE_S, ClusterCase, ClusterError, Redis, wait_for
 from demolib.cluster import die_with_parent, free_ports
 
 
@@ -48,6 +48,7 @@ class Sites(StatusCase):
     """Three sites of one server over a wide area that can be cut."""
 
     topology = ('shape = true', 'wide_latency = "1ms"')
+    clients = ("staying",)
 
     def test_servers_report_their_build(self) -> None:
         self.wait_status(self.HEALTHY)
@@ -75,11 +76,14 @@ class Sites(StatusCase):
 
     def test_a_client_waits_in_a_site_that_is_cut_off(self):
         self.wait_status(self.HEALTHY)
-        with self.redis(2) as redis:
+        port = self.cluster.start_gateway(2, "staying", "--stay")
+        self.addCleanup(self.cluster.kill_gateway, "staying")
+        wait_for("the gateway listens", lambda: self.listens(port))
+        with Redis("127.0.0.1", port, PATIENCE_S) as redis:
             self.assertEqual(redis.command("SET", "before", "the cut"), b"OK")
         self.cluster.cut(2)
         try:
-            with socket.create_connection(("127.0.0.1", self.cluster.gateway_ports[2])) as client:
+            with socket.create_connection(("127.0.0.1", port)) as client:
                 client.sendall(b"*2\r\n$4\r\nINCR\r\n$5\r\nwaits\r\n")
                 self.wait_status(self.UNHEALTHY, "site chennai: its clients have had no answer")
         finally:

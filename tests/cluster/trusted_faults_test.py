@@ -38,11 +38,12 @@ class Crashes(TrustedCase):
         self.start_again(others)
         self.wait_well()
 
-    def test_reads_go_on_without_trusted_nodes(self):
+    def test_local_reads_go_on_without_trusted_nodes(self):
         with self.redis() as redis:
             redis.command("SET", "read", "still")
             self.wait_equal()
             self.cluster.kill_servers([*NODES, EXECUTORS[0]])
+            redis.command("READONLY")
             self.assertEqual(redis.command("GET", "read"), b"still")
             self.assertIn("cannot order updates: too few trusted nodes", self.problems())
             self.start_again([*NODES, EXECUTORS[0]])
@@ -99,8 +100,9 @@ class LostLog(TrustedCase):
         with self.redis() as redis:
             redis.command("SET", "saved", "before")
         self.pass_checkpoints(2)
-        before = self.wait_equal()[EXECUTORS[0]].digest
+        self.wait_equal()
         self.cluster.kill_servers(NODES)
+        before = {one.id: one.digest for one in self.cluster.status().values()}
         for node in NODES:
             self.cluster.wipe_server(*node)
         self.start_again(NODES)
@@ -116,13 +118,15 @@ class LostLog(TrustedCase):
         # The executors keep their state even if an operator without the record founds again.
         for record in self.cluster.founding_records():
             record.unlink()
+        self.cluster.kill_servers(EXECUTORS)  # The command refuses if it finds their state.
         self.cluster.found()
+        self.start_again(EXECUTORS)
         wait_for("all trusted nodes say so",
                  lambda: self.problems().count("it takes no updates") == len(NODES))
         self.assertEqual(self.cluster.health()[0], 5)
         self.assertIn("it takes no updates", self.cluster.log(*NODES[0]))
         servers = self.cluster.status()
-        self.assertEqual({servers[one].digest for one in EXECUTORS}, {before})
+        self.assertEqual({one: servers[one].digest for one in EXECUTORS}, before)
 
 
 class LostState(TrustedCase):
@@ -162,6 +166,7 @@ class ThreeSites(TrustedCase):
     sites = 3
     topology = ("shape = true",)
     ordering = (*TrustedCase.ordering, 'link_queue_bytes = "1MiB"')
+    gateway_options = ("--stay",)  # The answers must come from the site that has returned.
     LAST = [(2, server) for server in range(6)]
 
     def installed_states(self):
@@ -174,6 +179,7 @@ class ThreeSites(TrustedCase):
         before = self.installed_states()
         with self.redis(0) as first, self.redis(2) as last:
             last.command("SET", "local", "read")
+            last.command("READONLY")
             self.cluster.cut(2)
             for key, value in values.items():
                 first.command("SET", key, value)

@@ -17,6 +17,7 @@ from stored_data_test import FixtureCase
 class KilledCase(FixtureCase):
     def last_answer(self, site):
         with connect(self.cluster.gateway_ports[site], "inspector") as redis:
+            redis.command("READONLY")  # Not even a local read may miss the last write.
             return repr(redis.command(*self.record["last"]["question"]))
 
     def check_answers(self):

@@ -28,6 +28,8 @@ from release_cluster import (FIXTURES, PATIENCE_S, ClusterError, ReleaseCluster,
 EXPOSURE_RULES = 6
 # A raise from below these rules discards a regenerated state.
 LASTING_REGENERATION_RULES = 8
+# These fields of a server's status change with each tick of agreed time.
+TICKING_FIELDS = ("sequence", "state_digest", "updates_executed")
 
 
 def restricted(now, then):
@@ -154,13 +156,17 @@ class StoredData(FixtureCase):
             cluster.stop()
 
     def restart(self):
-        """Every server must reach exactly the state that it had."""
+        """Every server must reach exactly the state that it had. Agreed time ticks meanwhile, so one
+        server first compares its replay with the running ones, and then all compare theirs."""
+        first = self.cluster.holders()[-1]
+        self.cluster.stop_server(*first)
+        self.cluster.start_server(*first)
         state = answers.state(self.cluster.wait_equal())
         self.cluster.stop()
         self.cluster.start_servers()
         self.cluster.wait_connected()
         for report in self.cluster.wait_equal(state["sequence"]).values():
-            self.assert_same(report, state)
+            self.assert_same(report, {name: state[name] for name in state.keys() - TICKING_FIELDS})
         self.cluster.start_gateways()
 
     def account(self):
