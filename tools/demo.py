@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs a Steward cluster on this machine, with an emulated delay of 50 ms between its sites. The
 demo writes apt's package index, or generated records, through Redis connections at every site.
-Meanwhile it kills servers and cuts off a site, and at the end it verifies every value. The exit code
-is 0 only if every check passes."""
+Meanwhile it kills servers and cuts off a site, where it shows a local and a linearizable read. At the
+end it verifies every value. The exit code is 0 only if every check passes."""
 
 import argparse
 import collections
@@ -10,15 +10,17 @@ import shutil
 import signal
 import sys
 import tempfile
-import threading
 import time
 from pathlib import Path
 
 from demolib.cluster import CROSSINGS, LATENCY_MS, SERVERS, Cluster, ClusterError
 from demolib.dashboard import Dashboard
+from demolib.keep import keep_running
 from demolib.load import Load
 from demolib.lying_executors import LyingExecutors
+from demolib.moves import Moves
 from demolib.packages import generated_records, read_packages
+from demolib.reads import Reads
 from demolib.resp import Redis, ReplyError
 from demolib.screen import Screen, percentile
 
@@ -32,10 +34,6 @@ LEADER_SITE = 0  # of wide view 0
 # the last such event is at least so long (s).
 KILL_AT, CUT_AT, HEAL_AT = (0.2, 3), (0.4, 4), (0.7, 6)
 AFTER_RETURN_S = 4
-
-# Steward: its time-outs for leaders are multiples of this one; by default a leader site that is gone
-# would be waited for longer than people like to watch. T3 is 13.25 times as long where f is 1.
-STEWARD_TIMEOUTS = ('view_change = "1s"', 'client_retry = "1s"')
 VOTES_AGAIN_S = 60
 
 Phase = collections.namedtuple("Phase", "name start")
@@ -50,6 +48,8 @@ class Demo:
         self.checks = []
         self.phases = []
         self.cut_site = len(cluster.sites) - 1
+        self.reads = Reads(cluster, screen, LEADER_SITE, self.cut_site)
+        self.moves = Moves(cluster, screen)
         self.last_seen = {}   # status of all servers just before some were killed
         self.former = []      # of servers that were started again: first and last status before
         self.healed_at = None
@@ -62,6 +62,7 @@ class Demo:
         records = self.read_data()
         self.start_cluster()
         self.measure_alone()
+        self.check(*self.reads.compare(8 if self.options.quick else 20))
         load = Load(self.cluster.gateway_ports, records, CONNECTIONS_PER_SITE, DEPTH)
         try:
             self.load_under_faults(load)
@@ -158,7 +159,6 @@ class Demo:
                          self.breakdown(before, self.cluster.status())])
         self.screen.table("One client alone", ["its site", "median", "crossings", "our own time",
                                                "of which at the leader, on average"], rows)
-        self.screen.say()
 
     @staticmethod
     def breakdown(before, after):
@@ -212,6 +212,8 @@ class Demo:
                    if self.caught_up_s is not None else f"{site} did not")
         self.check("every write was acknowledged", len(load.site_of) == load.total,
                    f"{len(load.site_of):,} of {load.total:,}; {load.retries} retries")
+        self.check(*self.reads.after_cut())
+        self.wait_for(load, "every gateway uses its own site", self.moves.all_are_home, loading=False)
         self.load = load
 
     def run_until(self, load, fraction, seconds):
@@ -222,6 +224,7 @@ class Demo:
     def watch(self, load, loading=True):
         """One look at everything, and a tenth of a second."""
         self.cluster.check_alive()
+        self.moves.report()
         if loading and load.idle_s() > STALLED_AFTER_S:
             raise ClusterError(f"the load stands still: nothing was acknowledged for "
                                f"{STALLED_AFTER_S} s while '{self.phases[-1].name}'")
@@ -251,11 +254,13 @@ class Demo:
         self.screen.step(f"SIGKILL: the last {who} of {each}")
 
     def cut(self, load):
+        self.reads.before_cut()
         self.cluster.cut(self.cut_site)
         self.done_at_cut = load.done()
         self.phases.append(Phase(f"and {self.cluster.sites[self.cut_site]} is cut off",
                                  time.monotonic()))
         self.screen.step(f"{self.cluster.sites[self.cut_site]} is cut off from the other sites")
+        self.check(*self.reads.during_cut())
         return self.phases[-1].start
 
     def heal(self, load, cut_at):
@@ -300,7 +305,7 @@ class Demo:
         self.wait_for(load, "it votes again", self.all_vote)
         cluster.cut(site)
         self.phases.append(Phase(f"{name}, which leads, is cut off", time.monotonic()))
-        self.screen.step(f"{name}, the leader site, is cut off; the others give it 13 s (T3)")
+        self.screen.step(f"{name}, the leader site, is cut off")
         self.goes_on(load, "a leader site that was cut off was replaced",
                      [other for other in range(len(cluster.sites)) if other != site])
         cluster.cut(site, heal=True)
@@ -324,12 +329,12 @@ class Demo:
         return (len(status) == len(self.cluster.live_servers()) and
                 all(not one.silent for one in status.values()))
 
-    def wait_for(self, load, what, holds):
+    def wait_for(self, load, what, holds, loading=True):
         deadline = time.monotonic() + VOTES_AGAIN_S
         while not holds():
             if time.monotonic() > deadline:
                 raise ClusterError(f"waited {VOTES_AGAIN_S} s in vain until {what}")
-            self.watch(load)
+            self.watch(load, loading)
 
     def goes_on(self, load, what, sites):
         """Clients of all these sites get answers to what they ask from now on."""
@@ -428,10 +433,9 @@ class Demo:
         """Updates that the cut held up are told apart: they say how long it was, not how fast."""
         answers = self.load.answers
         cut = next(phase.start for phase in self.phases if "cut off" in phase.name)
-        back = next(phase.start for phase in self.phases if phase.name.endswith("is back"))
+        stalled = cut + 1  # By then, the site has answered what was ordered before the cut.
         held_up = {id(one) for one in answers
-                   if one.site == self.cut_site and one.sent < back <= one.answered
-                   and one.answered > cut}
+                   if one.site == self.cut_site and one.sent < stalled < one.answered}
         rows = []
         ends = [phase.start for phase in self.phases[1:]] + [self.load_end]
         for phase, end in zip(self.phases, ends):
@@ -446,7 +450,8 @@ class Demo:
         waited = [one.answered - one.sent for one in answers if id(one) in held_up]
         if waited:
             self.screen.say(f"  {len(waited)} updates of {self.cluster.sites[self.cut_site]}'s "
-                            f"clients waited for its return, at most {max(waited):.1f} s")
+                            f"clients waited for its return or for their gateway's move, at most "
+                            f"{max(waited):.1f} s")
 
     def report_cost(self):
         span = self.load_end - self.phases[0].start
@@ -489,27 +494,6 @@ class Demo:
                     if peer["site"] != new.id[0]:
                         total[(new.id[0], peer["site"])] += sign * peer["bytes_out"]
         return total
-
-
-def keep_running(cluster, screen, dashboard):
-    steward = cluster.steward
-    files = f"--cluster {cluster.file} --keys {cluster.folder('client-operator')}"
-    last = len(cluster.sites) - 1
-    screen.say()
-    screen.say(f"The cluster stays up until Ctrl-C. Watch it at {dashboard.url}")
-    screen.say("From another terminal:")
-    screen.say()
-    for site, port in zip(cluster.sites, cluster.gateway_ports):
-        screen.say(f"  redis-cli -p {port}    # the gateway in {site}")
-    screen.say(f"  {steward} status {files} --client operator")
-    screen.say(f"  {steward} cut {files} --client operator --site {last}    # again with --heal")
-    screen.say(f"  redis-benchmark -p {cluster.gateway_ports[0]} -t set,get -n 20000 -c 50 -P 16")
-    screen.say()
-    stopped = threading.Event()
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: stopped.set())
-    while not stopped.wait(1):
-        cluster.check_alive()
 
 
 def parse_arguments():
@@ -557,8 +541,7 @@ def main():
     screen = Screen()
     directory = Path(tempfile.mkdtemp(prefix="steward-demo-"))
     cluster = Cluster(options.steward, directory, options.wide, options.local,
-                      crypto=(f'scheme = "{options.scheme}"',),
-                      timeouts=STEWARD_TIMEOUTS if options.wide == "steward" else ())
+                      crypto=(f'scheme = "{options.scheme}"',))
     held = False
     interrupted = False
     try:

@@ -57,6 +57,10 @@ class ServerStatus:
         self.records = fields.get("records")
         self.graph = fields.get("graph")  # where there is accountability
 
+    def clock_reports(self):
+        """How many this server has made since its start. Each is an update."""
+        return self.counters.get("server.clock: reported", 0)
+
     def connected(self):
         """To all other servers, and its site to the other sites."""
         return all(peer["connected"] for peer in self.peers) and not self.site_silent
@@ -119,6 +123,7 @@ class Cluster:
     A new cluster is founded as soon as all its voters run, unless `needs_founding` is cleared."""
 
     needs_founding = True
+    gateway_options: tuple[str, ...] = ()  # of the gateways that start_site starts
 
     def __init__(self, steward, directory, wide, local, sites=None, shaped=True, ordering=(),
                  crypto=(), timeouts=(), topology=(), top=()):
@@ -222,7 +227,7 @@ class Cluster:
             self.start_server(site, server, (programs or {}).get((site, server), ()))
         name = f"gateway-{self.sites[site]}"
         self._spawn(name, "gateway", "--keys", str(self.folder(f"client-{name}")), "--site",
-                    str(site), "--client", name)
+                    str(site), "--client", name, *self.gateway_options)
 
     def start_server(self, site, server, program=(), keys=None, more=()):
         """Also again, on the same data. `keys`: of another ceremony. `more`: arguments."""

@@ -94,7 +94,7 @@ class Failover:
 
     def restart_once(self, number: int, server: tuple[int, int] | None) -> tuple[float, list[str]]:
         """Stops the server, if one is given, with SIGTERM and starts it again. Returns the longest
-        pause at any one gateway, and the faults. Reads count, because these gateways order them."""
+        pause at any one gateway, and the faults. Reads count, because they are linearizable."""
         work = self.wait("the gateways answer", lambda: self.new_work(number))
         try:
             self.progress(work.clients, 2)

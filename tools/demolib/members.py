@@ -60,7 +60,10 @@ def median_rates(loads: list[Load], seconds: float) -> list[float]:
 def start(stack: ExitStack, program: Path, servers: int) -> Store:
     directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="steward-bench-"))
     local = "single" if servers == 1 else "pbft"
-    return start_site(stack, Cluster(program, directory, "paxos", local, sites=1, shaped=False))
+    store = start_site(stack, Cluster(program, directory, "paxos", local, sites=1, shaped=False))
+    with Redis(HOST, store.port, PATIENCE_S) as redis:  # An older baseline lacks --local-reads.
+        redis.command("CONFIG", "SET", "steward-read", "local")
+    return store
 
 
 def string_rows(store: Store, baseline: Store, seconds: float) -> Rows:

@@ -142,7 +142,17 @@ def start_redis(stack: ExitStack, directory: str) -> Store:
 
 
 def start_steward(stack: ExitStack, directory: str, program: Path) -> Store:
-    return start_site(stack, Cluster(program, directory, "paxos", "pbft", sites=1, shaped=False))
+    return start_site(stack, new_site(directory, program))
+
+
+def new_site(directory: str, program: Path) -> Cluster:
+    return Cluster(program, directory, "paxos", "pbft", sites=1, shaped=False)
+
+
+def with_local_reads(cluster: Cluster, store: Store) -> Store:
+    """The same store, through a second gateway with the same key."""
+    port = cluster.start_gateway(0, f"gateway-{cluster.sites[0]}", "--local-reads")
+    return store._replace(port=wait_for_port(store.name, [port], takes_writes))
 
 
 def start_steward_with_rules(stack: ExitStack, directory: str, program: Path) -> Store:
@@ -152,7 +162,8 @@ def start_steward_with_rules(stack: ExitStack, directory: str, program: Path) ->
         with Redis(HOST, port, PATIENCE_S) as redis:
             return bool(redis.command("AUTH", "bench", "any") == b"OK")
 
-    cluster = Cluster(program, tempfile.mkdtemp(dir=directory), "paxos", "pbft", sites=1, shaped=False)
+    cluster = new_site(tempfile.mkdtemp(dir=directory), program)
+    cluster.gateway_options = ("--local-reads",)
     store = start_site(stack, cluster)._replace(name="Steward with rules", user="bench")
     cluster.set_rule("--key", f"gateway-{cluster.sites[0]}", RULE)
     cluster.set_rule("--user", store.user, f"on nopass {RULE}")
@@ -212,24 +223,17 @@ def compare(driver: Path, stores: list[Store], load: Load, seconds: float) -> Co
             for store, one in zip(stores, medians)}
 
 
-def compare_linearizable(driver: Path, etcd: Store, steward: Store,
-                         seconds: float) -> dict[Load, Comparison]:
-    """The gateway's reads stay linearizable afterwards."""
-    with Redis(HOST, steward.port, PATIENCE_S) as redis:
-        redis.command("CONFIG", "SET", "steward-read", "linearizable")
-    return {load: compare(driver, [etcd, steward], load, seconds) for load in LINEARIZABLE_LOADS}
-
-
 def measure(steward: Path, driver: Path, seconds: float, with_rules: bool) -> dict[Load, Comparison]:
     with tempfile.TemporaryDirectory(prefix="steward-peers-") as directory, ExitStack() as stack:
-        stores = [start_etcd(stack, directory), start_steward(stack, directory, steward),
-                  start_redis(stack, directory)]
+        etcd, cluster = start_etcd(stack, directory), new_site(directory, steward)
+        by_default = start_site(stack, cluster)
+        stores = [etcd, with_local_reads(cluster, by_default), start_redis(stack, directory)]
         if with_rules:
             stores.insert(2, start_steward_with_rules(stack, directory, steward))
         for store in stores:
             fill(driver, store)
         results = {load: compare(driver, stores, load, seconds) for load in LOADS}
-        results |= compare_linearizable(driver, stores[0], stores[1], seconds)
+        results |= {load: compare(driver, [etcd, by_default], load, seconds) for load in LINEARIZABLE_LOADS}
     return results
 
 

@@ -85,6 +85,8 @@ def compare(driver: Path, stores: list[Entrances], wide: WideLoad, seconds: floa
 def measure_cluster(driver: Path, cluster: Cluster, stores: list[Entrances], seconds: float,
                     notes: list[str]) -> dict[WideLoad, Comparison]:
     """Full links come last, so that their backlog cannot disturb the other loads."""
+    for store in stores:
+        peers.fill(driver, store["leader"])
     results = {wide: compare(driver, stores, wide, seconds) for wide in LIGHT
                if wide.both_protocols or cluster.wide != "steward"}
     if not has_first_leaders(cluster, stores):

@@ -4,8 +4,8 @@ from typing import NamedTuple
 
 from demolib.peers import Load, Run
 
-HEAD = ["Connections", "Client's site", "Load", "Store", "Writes/s", "Median", "99th percentile",
-        "CPU time per 1000 writes", "Rate against etcd", "Median against etcd"]
+HEAD = ["Connections", "Client's site", "Load", "Store", "Requests/s", "Median", "99th percentile",
+        "CPU time per 1000 requests", "Rate against etcd", "Median against etcd"]
 STEADY_RATE = 100
 
 
@@ -13,7 +13,7 @@ class WideLoad(NamedTuple):
     name: str
     site: str  # "leader", "other" or "all"
     load: Load
-    rate: float = 0  # With 0, a connection writes again when it has its answers.
+    rate: float = 0  # With 0, a connection asks again when it has its answers.
     both_protocols: bool = True  # Otherwise the Steward protocol skips it, which shortens the run.
 
 
@@ -26,6 +26,7 @@ LIGHT = [
     WideLoad(f"{STEADY_RATE}/s, pool", "leader", Load("writes", 64, options=("--poisson",)), STEADY_RATE),
     WideLoad(f"{STEADY_RATE}/s, shared", "leader", Load("writes", 1, options=("--poisson", "--shared")),
              STEADY_RATE, both_protocols=False),
+    WideLoad("linearizable reads", "leader", Load("reads", 256, options=("--linearizable",))),
 ]
 # 3,200 outstanding writes are several times what a link holds during a round trip.
 FULL = [

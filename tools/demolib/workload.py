@@ -9,7 +9,7 @@ from collections import namedtuple
 from demolib.history import NEVER, READS, Operation
 from demolib.resp import Redis, ReplyError
 
-Gateway = namedtuple("Gateway", "name port strong")  # strong: it orders reads, too
+Gateway = namedtuple("Gateway", "name port strong")  # strong: its reads are linearizable
 
 # What is done to keys of one kind. Each write has a value of its own, so that it can be recognised.
 KINDS = {"register": ("SET", "SET", "GETSET", "GET", "GET"), "counter": ("INCR", "INCR", "GET"),
@@ -99,7 +99,7 @@ class Client:
 
 class Workload:
     """`breaks`: the part of the operations after which a client hangs up without the answer.
-    What gateways order is set here and stays. Everything from one thread."""
+    How gateways read is set here and stays. Everything from one thread."""
 
     def __init__(self, gateways, prefix, clients_per_gateway=2, seed=1, pause_s=0.01, breaks=0.0):
         self.gateways = gateways
@@ -127,7 +127,7 @@ class Workload:
         return sum(client.unknown for client in self.clients)
 
     def final_reads(self, gateway):
-        """Reads, through a gateway that orders them, what is there once all clients have stopped."""
+        """Reads, through a strong gateway, what is there once all clients have stopped."""
         out = []
         with Redis("127.0.0.1", gateway.port, Client.TIMEOUT_S) as redis:
             for key in self.keys:
