@@ -462,6 +462,19 @@ Health judge_new_cluster(const epochs::Epoch& epoch, const Statuses& statuses, c
   return health;
 }
 
+// A change would discard the writes of one side of a fork.
+void advise_no_change(Readmissions& readmissions) {
+  readmissions.sites.clear();
+  std::erase_if(readmissions.problems, [](const Problem& one) {
+    return one.code != "cluster_stopped" && one.code != "server_outvoted";
+  });
+}
+
+const char* describe_outage(bool is_stopped) {
+  if (is_stopped) return "It cannot order updates, and will not resume by itself.";
+  return "It cannot order updates now; local reads go on where enough servers of a site live.";
+}
+
 }  // namespace
 
 Lead leader_site(const epochs::Epoch& epoch, const Statuses& all) {
@@ -496,13 +509,10 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
   const Problems restore = find_restore(config, holders);
   const Problems catch_ups = find_catch_ups(config, statuses, health.catching_up);
   Readmissions readmissions = find_readmissions(epoch, statuses, reach);
-  // A change would discard the writes of one side of a fork, so no line advises one.
   const Problems forks = find_forks(config, voters);
   const bool has_forked = has_lasting_fork(config, voters, forks);
-  if (!has_forked) health.to_readmit = readmissions.sites;
-  std::erase_if(readmissions.problems, [has_forked](const Problem& one) {
-    return has_forked && one.code != "cluster_stopped" && one.code != "server_outvoted";
-  });
+  if (has_forked) advise_no_change(readmissions);
+  health.to_readmit = readmissions.sites;
   health.healthy =
       orders && unanswered.empty() && restore.empty() && check_upgraded(epoch, statuses).ok();
   for (const auto& [id, time] : missing_voters(config, statuses)) health.missing_votes.insert(id);
@@ -537,10 +547,7 @@ Health judge(const epochs::Epoch& epoch, const Statuses& statuses) {
     health.problems.insert(health.problems.end(), more.begin(), more.end());
   }
   if (!orders) {
-    health.can_lose =
-        readmissions.is_stopped
-            ? "It cannot order updates, and will not resume by itself."
-            : "It cannot order updates now; local reads go on where enough servers of a site live.";
+    health.can_lose = describe_outage(readmissions.is_stopped);
     return health;
   }
   if (has_forked) {
