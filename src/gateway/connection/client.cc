@@ -368,7 +368,7 @@ bool Client::read(Budget& budget) {
     connection_->receive({common_.scratch.data(), size});
     client_wait_.on_read(size);
     input_mark_ = common_.shared.fan_out->barrier().mark();
-    follows_a_pop_ |= common_.pops->follows_a_pop(common_.now());
+    follows_a_pop_ |= common_.may_bring_job_record(client_wait_);
     budget.input -= size;
     gathered_ += size;
     note_moved(size);
@@ -399,7 +399,7 @@ void Client::work(Budget& budget) {
   if (has_left_pop()) return end();
   auto request = connection_->advance({budget.work, common_.scheduler.values_at_once(number_)});
   if (request) {
-    follows_a_pop_ |= common_.pops->follows_a_pop(common_.now());
+    follows_a_pop_ |= common_.may_bring_job_record(client_wait_);
     // A pop cannot have given a job to a request that was there before it.
     if (!is_asking_again_) may_record_job_ = request->is_transaction && follows_a_pop_;
     request->may_record_job = request->update && may_record_job_;

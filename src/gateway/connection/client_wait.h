@@ -25,7 +25,8 @@ class ClientWait {
   void end(Duration now) {
     if (lasted(now) >= kLongWait) {
       has_given_up_ = has_given_up(now);
-      queued_since_ = queued_since_ ? queued_since_ : since_;
+      if (queued_bytes_ == 0) unread_since_ = since_;
+      if (!queued_since_) queued_since_ = unread_since_ = since_;
       queued_bytes_ = stream_.unread();
     }
     since_.reset();
@@ -41,7 +42,9 @@ class ClientWait {
   // All commands that were read are answered.
   void on_idle(Duration now) {
     end(now);
-    if (queued_since_ && (queued_bytes_ == 0 || stream_.unread() == 0)) queued_since_.reset();
+    if (!queued_since_) return;
+    const bool are_some_unread = queued_bytes_ > 0 && stream_.unread() > 0;
+    queued_since_ = are_some_unread ? unread_since_ : std::nullopt;
   }
 
   // Call it every second. It returns true once in a wait, if the client may still hang up in it.
@@ -61,7 +64,8 @@ class ClientWait {
   Stream& stream_;
   std::optional<Duration> since_;
   std::optional<Duration> queued_since_;
-  std::size_t queued_bytes_ = 0;  // So many of those commands are still in the socket.
+  std::size_t queued_bytes_ = 0;          // So many of those commands are still in the socket.
+  std::optional<Duration> unread_since_;  // None of these bytes is older.
   bool has_looked_ = false;
   bool is_watched_ = false;
   bool has_given_up_ = false;

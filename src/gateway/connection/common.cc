@@ -175,6 +175,13 @@ void Common::send(std::uint64_t number, Connection::Request request) {
   packer_->add(kind, std::move(request.payload), std::move(done));
 }
 
+// What a client has abandoned long ago cannot be about that job.
+bool Common::may_bring_job_record(const ClientWait& wait) const {
+  return pops->follows_a_pop(now()) &&
+         (wait.age_of_commands(now()) < OutstandingPops::kTimeToRecord ||
+          !wait.has_given_up(now()));
+}
+
 bool Common::has_left(std::uint64_t number) const {
   const auto found = clients.find(number);
   return found == clients.end() || found->second->wait().has_given_up(now());

@@ -22,6 +22,7 @@
 namespace steward::gateway {
 
 class Client;
+class ClientWait;
 
 Error cluster_is_silent();
 
@@ -41,6 +42,9 @@ class Common : public std::enable_shared_from_this<Common> {
   void check_certificates();
   // This is as Gateway::stop. It calls on_last_admission when admit() must not be called any more.
   void stop(Duration patience, Host::Task done);
+
+  // Whether the commands that a connection has now may record a job that a pop has just given out.
+  bool may_bring_job_record(const ClientWait& wait) const;
 
   Duration now() const { return std::chrono::duration_cast<Duration>(host.now() - shared.started); }
   // Does what `buffers` and `scheduler` want done. The last thing in each event, since any client

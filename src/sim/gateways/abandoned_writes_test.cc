@@ -172,6 +172,28 @@ TEST_F(AbandonedWrites, APopThatEndsLaterTakesNoWindowFromATransaction) {
   EXPECT_EQ(ask("EXISTS late queue\n"), ":0\r\n");
 }
 
+TEST_F(AbandonedWrites, NorFromOneThatWaitsBehindAnotherRequest) {
+  ask("RPUSH queue job\n");
+  send("BLPOP queue 0\n");
+  pass(1s);
+  give_up_on("SET first 1\nMULTI\nSET late 1\nEXEC\n");
+  execute();
+  EXPECT_EQ(ask("EXISTS late queue\n"), ":0\r\n");
+}
+
+TEST_F(AbandonedWrites, TheWriteTimeoutRefusesNoClientOfAClusterThatIsMerelySlow) {
+  gateway_->shared.write_timeout = 5s;
+  const User& user = send("INCR n\n");
+  for (int round = 0; round < 10; ++round) {
+    pass(600ms);
+    user.socket->send("INCR n\n");
+    pass(600ms);
+    backend_.execute();
+  }
+  execute();
+  EXPECT_THAT(user.replies, testing::EndsWith(":11\r\n"));
+}
+
 TEST_F(AbandonedWrites, ATransactionThatMayRecordAJobHasAResendToo) {
   ask("RPUSH queue job\n");
   ask("BLPOP queue 0\n");
