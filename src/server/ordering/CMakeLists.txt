@@ -11,7 +11,7 @@ steward_library(ordering
     steward/late_notices.cc steward/promise_guard.cc steward/site_messages.cc steward/update_pool.cc
     steward/representative_pace.cc steward/update_waits.cc
     steward/kept_batches.cc steward/server_catch_up.cc steward/proposal_brake.cc
-    lead/conditions.cc lead/detours.cc lead/fitness.cc lead/lead.cc
+    lead/conditions.cc lead/detours.cc lead/fitness.cc lead/lead.cc lead/leader_silence.cc
     convicts.cc last_leaders.cc shared_parts.cc
     share_driver.cc steward/global_renewals.cc steward/global_renewal_driver.cc
     pace/beats.cc pace/debt.cc pace/impatience.cc pace/overtaking.cc pace/site_echoes.cc
@@ -22,7 +22,7 @@ steward_library(ordering
   DEPS steward_verify steward_config HEADERS wire JOINED)
 steward_test(ordering
   SOURCES awaited_test.cc recovery/births_test.cc empty_batches_test.cc evidence_keeper_test.cc
-    convicts_test.cc lead/lead_test.cc
+    convicts_test.cc lead/lead_test.cc lead/leader_silence_test.cc
     flow_control_test.cc ordering_test.cc recovery/peer_records_test.cc
     recovery/readmission_backup_test.cc recovery/readmission_reach_test.cc
     recovery/readmission_swarm_test.cc recovery/readmission_test.cc site_signer_test.cc

@@ -8,6 +8,7 @@ Binding binding(wire::Kind kind) {
     case wire::KIND_VIEW_CHANGE:
     case wire::KIND_INTRODUCTION:
     case wire::KIND_HIERARCHY:
+    case wire::KIND_PACE:          // An agreement to replace a leader does.
     case wire::KIND_DETOUR:        // It binds if the message inside does.
     case wire::KIND_SITE_WORD:     // that of the own site, which may rest on the own share
     case wire::KIND_TRUSTED_SITE:  // An executor's report says that its checkpoints are durable.
@@ -28,7 +29,6 @@ Binding binding(wire::Kind kind) {
     case wire::KIND_STATE:
     case wire::KIND_PROPOSALS:
     case wire::KIND_RENEWAL_EVENT:
-    case wire::KIND_PACE:
     case wire::KIND_DETOURED:
       return Binding::kNever;
     default:

@@ -22,7 +22,7 @@ SharedParts::SharedParts(const EpochConfig& epoch, const step::layout::Stored& s
       last_leaders(epoch, stored.leaders, box),
       beats(epoch, box),
       site_echoes(epoch, beats, box),
-      impatience(epoch.site().quorums(), box),
+      impatience(epoch.site().quorums(), stored.agreement, box),
       conditions(epoch, box),
       detours(epoch, site_echoes, conditions, box),
       lead(epoch, beats, site_echoes, conditions, box),
@@ -48,6 +48,8 @@ void SharedParts::on_timer(step::TimerName timer) {
       return lead.on_round();
     case Own::kLeaving:
       return lead.on_handover_timer();
+    case Own::kLeaderSilence:
+      return lead.on_silence_timer();
     case Own::kSpacing:
       return spacing.on_timer();
   }

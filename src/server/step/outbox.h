@@ -66,6 +66,7 @@ enum class TimerClass : std::uint64_t {
   kSpacing,
   kSpareEvents,
   kFoundingStored,
+  kLeaderSilence,
 };
 constexpr TimerId timer_id(TimerClass timer_class, std::uint64_t number = 0) {
   return static_cast<std::uint64_t>(timer_class) << 56 | number;

@@ -75,6 +75,14 @@ void put_leaders(const Leaders& leaders, storage::WriteBatch& batch) {
   batch.puts.emplace_back("L", std::move(value));
 }
 
+Bytes agreement_key() { return "I"; }
+
+void put_agreement(View view, storage::WriteBatch& batch) {
+  Bytes value;
+  append_u64(value, view);
+  batch.puts.emplace_back(agreement_key(), std::move(value));
+}
+
 void put_own_life(const wire::OwnLife& life, storage::WriteBatch& batch) {
   batch.puts.emplace_back("i", life.SerializeAsString());
 }
@@ -152,7 +160,7 @@ void erase_passed(Sequence position, storage::WriteBatch& batch) {
 }
 
 void erase_epoch(storage::WriteBatch& batch) {
-  for (const char letter : std::string_view("EGLWXbefgilprsvwxyz")) {
+  for (const char letter : std::string_view("EGILWXbefgilprsvwxyz")) {
     erase_range(Bytes(1, letter), Bytes(1, static_cast<char>(letter + 1)), batch);
   }
 }
@@ -199,6 +207,16 @@ Status load_leaders(const storage::Store& store, Stored& stored) {
   for (const auto& [key, value] : *pairs) {
     if (key.size() != 1 || value.size() != 8) return corrupt("record of the leaders");
     stored.leaders = {read_u32(value, 0), read_u32(value, 4)};
+  }
+  return {};
+}
+
+Status load_agreement(const storage::Store& store, Stored& stored) {
+  auto pairs = store.scan(agreement_key());
+  if (!pairs) return pairs.error();
+  for (const auto& [key, value] : *pairs) {
+    if (key.size() != 1 || value.size() != 8) return corrupt("agreement to replace a leader");
+    stored.agreement = read_u64(value, 0);
   }
   return {};
 }
@@ -299,6 +317,7 @@ Result<Stored> load(const storage::Store& store) {
     if (Status status = load_beside(store, which, *into); !status) return status.error();
   }
   if (Status status = load_leaders(store, stored); !status) return status.error();
+  if (Status status = load_agreement(store, stored); !status) return status.error();
   if (Status status = load_digests(store, stored); !status) return status.error();
   if (Status status = load_passed(store, stored); !status) return status.error();
   auto records = store.scan("r");

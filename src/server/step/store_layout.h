@@ -18,6 +18,8 @@
 //   E <site:4>                Evidence against another site
 //   L                         <server:4> <site:4> of the last leaders
 //                             (server/ordering/last_leaders.h)
+//   I                         <view:8> whose leader this server has agreed to replace
+//                             (server/ordering/pace/impatience.h)
 //   i                         OwnLife: this server's run, and what it has forgotten (readmission.h)
 //   l <server:4>              Life: the newest known of another server of the site
 //   b <server:4>              SignedHeader: its word on when its memory began, if not at first
@@ -62,6 +64,7 @@ Bytes record_key(Sequence sequence, std::uint8_t kind);
 Bytes page_key(PageKey key);
 Bytes fetched_key(std::uint64_t number, PageKey key);
 Bytes snapshot_key();
+Bytes agreement_key();
 Bytes passed_key(Sequence position, PageKey key);
 
 void put_record(const agreement::Record& record, storage::WriteBatch& batch);
@@ -69,6 +72,7 @@ void put_record(const agreement::Record& record, storage::WriteBatch& batch);
 void truncate_records(Sequence last, storage::WriteBatch& batch);
 void put_evidence(const wire::Evidence& evidence, storage::WriteBatch& batch);
 void put_leaders(const Leaders& leaders, storage::WriteBatch& batch);
+void put_agreement(View view, storage::WriteBatch& batch);
 void put_own_life(const wire::OwnLife& life, storage::WriteBatch& batch);
 void put_life(ServerIndex server, const wire::Life& life, storage::WriteBatch& batch);
 void put_said(ServerIndex server, const Bytes& said, storage::WriteBatch& batch);
@@ -119,6 +123,7 @@ struct Stored {
   std::map<std::uint64_t, std::map<PageKey, Bytes>> fetched;
   std::vector<wire::Evidence> evidence;
   Leaders leaders;
+  std::optional<View> agreement;
   Sequence snapshot = 0;  // 0: none
   crypto::Digest snapshot_digest;
   Differences wide;

@@ -57,6 +57,7 @@ enum class SharedTimer {
   kSynced,
   kSiteEcho,
   kLeaving,
+  kLeaderSilence,
   kSpacing
 };
 
@@ -164,6 +165,7 @@ constexpr std::optional<Own> timer_of(TimerClass timer_class) {
     case kLeaderSitePace: return among<Own>(ComposedTimer::kLeaderSitePace);
     case kBrake: return among<Own>(ComposedTimer::kBrake);
     case kLeaving: return among<Own>(SharedTimer::kLeaving);
+    case kLeaderSilence: return among<Own>(SharedTimer::kLeaderSilence);
     case kQuarantine: return among<Own>(ServerTimer::kQuarantine, NodeTimer::kQuarantine);
     case kSpacing: return among<Own>(SharedTimer::kSpacing);
     case kSpareEvents: return among<Own>(ComposedTimer::kSpareEvents);

@@ -34,6 +34,17 @@ View agreed_view(const Disk& disk) {
   return record ? record->view() : 0;
 }
 
+// A server that has left the view agrees by its promise.
+std::optional<std::string> missing_for_complaint(const Disk& disk, const step::Outgoing& outgoing) {
+  wire::PaceMessage body;
+  if (!outgoing.promise || !body.ParseFromString(outgoing.body)) return std::nullopt;
+  const View view = body.impatient().view();
+  const Bytes* stored = disk.find(step::layout::agreement_key());
+  const bool is_stored = stored != nullptr && read_u64(*stored, 0) >= view;
+  if (is_stored || promised_view(disk) > view) return std::nullopt;
+  return "the agreement to replace its leader";
+}
+
 Sequence stable(const Disk& disk) {
   const auto record = read<wire::StableCheckpoint>(disk, 0, agreement::kStableRecord);
   return record ? record->sequence() : 0;
@@ -99,6 +110,7 @@ std::optional<std::string> missing_for_report(const Disk& disk, const Bytes& enc
 std::optional<std::string> not_durable(const step::Outgoing& outgoing, const Disk& disk) {
   if (const auto body = hierarchy_in(outgoing)) return not_durable_in_hierarchy(*body, disk);
   if (outgoing.kind == wire::KIND_TRUSTED_SITE) return missing_for_report(disk, outgoing.body);
+  if (outgoing.kind == wire::KIND_PACE) return missing_for_complaint(disk, outgoing);
   const bool votes =
       outgoing.kind == wire::KIND_AGREEMENT || outgoing.kind == wire::KIND_VIEW_CHANGE;
   wire::AgreementMessage body;

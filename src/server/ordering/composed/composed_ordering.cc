@@ -171,7 +171,7 @@ void ComposedOrdering::on_pace_message(ServerId from, const wire::PaceMessage& i
 }
 
 void ComposedOrdering::on_peer_loss(ServerId peer, bool is_lost) {
-  shared_.conditions.on_loss(peer, is_lost);
+  shared_.conditions.on_loss(peer, Conditions::Loss::kClosed, is_lost);
   if (shared_.conditions.take_change()) router_.avoid(shared_.avoided_servers());
 }
 

@@ -166,8 +166,9 @@ bool LeaderPace::finish_step(const Position& now) {
     timer_.start(period);
     beats_.stop_at(box_.now() + period);
   }
-  const bool is_unwanted =
-      box_.ignores(box_.in_site(now.local.leader)) || shared_.lead.wants_other_server();
+  const bool is_unwanted = box_.ignores(box_.in_site(now.local.leader)) ||
+                           shared_.lead.wants_other_server() ||
+                           shared_.lead.is_leader_silent_for(usual_.debt.budget());
   if (!now.local.changing && is_unwanted) shared_.impatience.complain();
   // The others may have missed that this server agrees, and it would then stay alone.
   if (now.local.changing && shared_.impatience.agrees()) shared_.impatience.complain();

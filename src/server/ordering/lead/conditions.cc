@@ -28,17 +28,21 @@ void Conditions::on_condition(ServerId from, const wire::Condition& condition) {
   choose_leaving(from.site);
 }
 
-void Conditions::on_loss(ServerId server, bool is_lost) {
+void Conditions::on_loss(ServerId server, Loss cause, bool holds) {
   const bool votes =
       server.site < epoch_.cluster.sites.size() && server.server < epoch_.servers_of(server.site);
   if (!votes) return;
   Heard& heard = heard_[server];
-  if (is_lost && !heard.condition.is_leaving()) {
+  if (holds && heard.losses.empty() && !heard.condition.is_leaving()) {
     if (!may_leave(server)) return;
     probe<"lost connection counts as a departure">();
     heard.left_at = box_.now();
   }
-  heard.is_lost = is_lost;
+  if (holds) {
+    heard.losses.insert(cause);
+  } else {
+    heard.losses.erase(cause);
+  }
   choose_leaving(server.site);
 }
 
@@ -57,7 +61,7 @@ void Conditions::choose_leaving(SiteId site) {
     leaving_.erase(server);
     if (!heard.left_at) continue;
     if (heard.condition.is_leaving()) announced.push_back(*heard.left_at);
-    if (heard.condition.is_leaving() || heard.is_lost) {
+    if (heard.condition.is_leaving() || !heard.losses.empty()) {
       departures.emplace_back(*heard.left_at, server);
     }
   }

@@ -17,13 +17,15 @@ namespace steward::ordering {
 
 class Conditions {
  public:
+  enum class Loss : std::uint8_t { kClosed, kSilent };
+
   // Both references outlive this object.
   Conditions(const EpochConfig& epoch, const step::Outbox& box) : epoch_(epoch), box_(box) {}
 
   // The sender may be this server.
   void on_condition(ServerId from, const wire::Condition& condition);
-  // A server that is lost counts as one that has left.
-  void on_loss(ServerId server, bool is_lost);
+  // A server counts as one that has left for as long as any cause of a loss holds.
+  void on_loss(ServerId server, Loss cause, bool holds);
 
   const wire::Condition& of(ServerId server) const;
   std::uint32_t count(SiteId site, const std::function<bool(const wire::Condition&)>& holds) const;
@@ -39,7 +41,7 @@ class Conditions {
   struct Heard {
     wire::Condition condition;
     std::optional<Duration> left_at;  // The server last began to leave then.
-    bool is_lost = false;
+    std::set<Loss> losses;
   };
 
   bool may_leave(ServerId server) const;

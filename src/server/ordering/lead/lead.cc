@@ -36,6 +36,7 @@ Lead::Lead(const EpochConfig& epoch, Beats& beats, SiteEchoes& echoes, Condition
       conditions_(conditions),
       box_(box),
       fitness_(epoch, beats, echoes, conditions),
+      silence_(beats, box),
       handover_timer_(step::TimerClass::kLeaving, box) {}
 
 ServerId Lead::local_leader() const {
@@ -53,7 +54,8 @@ void Lead::on_message(ServerId from, const verify::Inbound& message) {
     if (const wire::Condition* said = condition_in(*pace)) conditions_.on_condition(from, *said);
   }
   heard_at_[from] = box_.now();
-  if (silent_.erase(from) > 0) conditions_.on_loss(from, false);
+  silence_.on_heard(from);
+  if (silent_.erase(from) > 0) conditions_.on_loss(from, Conditions::Loss::kSilent, false);
   if (from.site == epoch_.self.site) return;
   echoes_.on_heard(from.site);
   if (std::holds_alternative<verify::SiteDataReceived>(message) ||
@@ -99,7 +101,7 @@ void Lead::lose_if_unheard(ServerId server) {
   if (heard == heard_at_.end() || box_.now() - heard->second < kLostAfter) return;
   if (!silent_.insert(server).second) return;
   probe<"silent server counts as lost">();
-  conditions_.on_loss(server, true);
+  conditions_.on_loss(server, Conditions::Loss::kSilent, true);
 }
 
 // --- leaving
@@ -158,6 +160,8 @@ void Lead::follow(const Position& now) {
     waits_since_ = box_.now();
   }
   if (epoch_.cluster.sites.size() > 1) echoes_.watch(is_busy());
+  const bool follows = now.votes && local_leader() != epoch_.self;
+  silence_.follow(follows ? std::optional(local_leader()) : std::nullopt, is_busy());
 
   const bool is_leaving = conditions_.leaving().contains(local_leader()) && !is_site_stopping();
   if (is_leaving) probe<"leader hands over before it stops">();
@@ -254,6 +258,12 @@ void Lead::watch_output() {
 bool Lead::was_moved(SiteId site, View view) const {
   const auto has_moved = [view](const wire::Condition& said) { return said.moves_before() > view; };
   return conditions_.count(site, has_moved) >= epoch_.cluster.sites[site].quorums().one_correct();
+}
+
+bool Lead::is_leader_silent_for(Duration time) const {
+  if (silence_.length() < time) return false;
+  probe<"local leader is silent for a whole budget">();
+  return true;
 }
 
 Duration Lead::silence_of_leader_site() const {

@@ -11,6 +11,7 @@
 
 #include "server/ordering/lead/conditions.h"
 #include "server/ordering/lead/fitness.h"
+#include "server/ordering/lead/leader_silence.h"
 #include "server/step/timer.h"
 #include "server/verify/inbound.h"
 
@@ -38,6 +39,7 @@ class Lead {
   // handover.
   bool hand_over();
   void on_handover_timer();
+  void on_silence_timer() { silence_.on_timer(); }
   // A round of echoes to the other sites has ended.
   void on_round();
 
@@ -52,6 +54,8 @@ class Lead {
   // Returns whether that site has replaced the leader of this local view for a reason of this
   // class.
   bool was_moved(SiteId site, View view) const;
+  // Returns whether the local leader has been silent for that long.
+  bool is_leader_silent_for(Duration time) const;
   // The server has waited for so long without progress, and without any message of the leader site.
   Duration silence_of_leader_site() const;
   void add_status(wire::PaceStatus& status) const;
@@ -84,6 +88,7 @@ class Lead {
   Conditions& conditions_;
   step::Outbox& box_;
   Fitness fitness_;
+  LeaderSilence silence_;
   step::Timer handover_timer_;
   Position now_;
   wire::Condition own_;

@@ -67,6 +67,19 @@ TEST_F(LeadTest, ALiarCannotMakeOneDepartureLookLikeTheStopOfTheSite) {
   EXPECT_EQ(shared_.conditions.of({1, 1}).resigns_before(), 2U);
 }
 
+TEST_F(LeadTest, AServerIsLostUntilEachCauseHasEnded) {
+  using enum Conditions::Loss;
+  Conditions& conditions = shared_.conditions;
+  for (const auto& [first, second] : {std::pair{kClosed, kSilent}, {kSilent, kClosed}}) {
+    conditions.on_loss({1, 0}, first, true);
+    conditions.on_loss({1, 0}, second, true);
+    conditions.on_loss({1, 0}, first, false);
+    EXPECT_TRUE(conditions.leaving().contains({1, 0}));
+    conditions.on_loss({1, 0}, second, false);
+    EXPECT_TRUE(conditions.leaving().empty());
+  }
+}
+
 TEST_F(LeadTest, AWishLapses) {
   wire::LeadRequest request;
   request.set_site(3);

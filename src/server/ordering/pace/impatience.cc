@@ -1,8 +1,10 @@
 #include "server/ordering/pace/impatience.h"
 
 #include <utility>
+#include <vector>
 
 #include "common/probe.h"
+#include "server/step/store_layout.h"
 
 namespace steward::ordering {
 namespace {
@@ -14,9 +16,18 @@ constexpr Duration kComplaintLasts = 4 * kRepeatComplaintAfter;
 
 void Impatience::follow(View view, bool votes) {
   votes_ = votes;
-  if (std::exchange(view_, view) == view) return;
-  agrees_ = false;
-  spoke_at_.reset();
+  if (std::exchange(view_, view) != view) {
+    agrees_ = false;
+    spoke_at_.reset();
+  }
+  if (agrees_ || stored_ != view_) return;
+  probe<"restarted server still agrees to replace its leader">();
+  agree();
+}
+
+void Impatience::agree() {
+  agrees_ = true;
+  heard_[box_.self().server] = {view_, true, box_.now()};
 }
 
 void Impatience::complain() {
@@ -55,9 +66,12 @@ Complaints Impatience::complaints() const {
 // A server that agrees repeats that whenever it hears a complaint, which repairs lost messages.
 void Impatience::speak() {
   const bool is_news = !agrees_ && has_enough_complaints();
-  if (is_news) {
-    agrees_ = true;
-    heard_[box_.self().server] = {view_, true, box_.now()};
+  if (is_news) agree();
+  // A peer may leave on this word, and would stay alone if a restart erased it. Servers that only
+  // crash follow a single peer that has left.
+  if (is_news && quorums_.byzantine) {
+    step::layout::put_agreement(view_, box_.output().write);
+    box_.output().sync = true;
   }
   if (!is_news && spoke_at_ && box_.now() - *spoke_at_ < kRepeatComplaintAfter) return;
   spoke_at_ = box_.now();
@@ -68,7 +82,9 @@ void Impatience::send(View view, bool agrees) {
   wire::PaceMessage message;
   message.mutable_impatient()->set_view(view);
   message.mutable_impatient()->set_agrees(agrees);
-  box_.send(box_.others(), wire::KIND_PACE, message);
+  const std::vector<ServerId> peers = box_.others();
+  box_.send(peers, wire::KIND_PACE, message);
+  if (agrees && quorums_.byzantine && !peers.empty()) box_.output().sends.back().promise = true;
 }
 
 }  // namespace steward::ordering

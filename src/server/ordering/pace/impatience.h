@@ -17,8 +17,9 @@ namespace steward::ordering {
 
 class Impatience {
  public:
-  // `box` outlives this object.
-  Impatience(const Quorums& quorums, step::Outbox& box) : quorums_(quorums), box_(box) {}
+  // `box` outlives this object. An earlier run has agreed to leave the view `stored`.
+  Impatience(const Quorums& quorums, std::optional<View> stored, step::Outbox& box)
+      : quorums_(quorums), box_(box), stored_(stored) {}
 
   // This is the last view that the server has installed. It says nothing unless it `votes`.
   void follow(View view, bool votes);
@@ -43,12 +44,14 @@ class Impatience {
 
   Complaints complaints() const;
   bool has_enough_complaints() const { return complaints().to_agree_on() > view_; }
+  void agree();
   void speak();
   void agree_from_later_view(ServerIndex asker, View view);
   void send(View view, bool agrees);
 
   const Quorums quorums_;
   step::Outbox& box_;
+  const std::optional<View> stored_;
   View view_ = 0;
   View promised_ = 0;
   bool votes_ = false;

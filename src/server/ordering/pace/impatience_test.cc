@@ -33,6 +33,20 @@ TEST_F(ImpatienceTest, AgreesWithTwoComplaintsAndLeavesWithAQuorumThatAgrees) {
   EXPECT_FALSE(impatience_.agrees() || impatience_.should_leave());
 }
 
+TEST_F(ImpatienceTest, AnAgreementIsDurableBeforeItIsSentAndOutlastsARestart) {
+  impatience_.on_message(2, complaint());
+  impatience_.on_message(3, complaint());
+  EXPECT_TRUE(box_.output().sync && box_.output().sends.at(0).promise);
+  EXPECT_EQ(box_.output().write.puts.at(0).first, step::layout::agreement_key());
+  Impatience restarted(epoch_.site().quorums(), 4, box_);
+  restarted.follow(4, true);
+  restarted.on_message(2, complaint(true));
+  restarted.on_message(3, complaint(true));
+  EXPECT_TRUE(restarted.should_leave());
+  restarted.follow(5, true);
+  EXPECT_FALSE(restarted.agrees());
+}
+
 TEST_F(ImpatienceTest, OneServerAchievesNothingWithStaleOrForeignComplaints) {
   impatience_.on_message(2, complaint());
   pass(1s);
@@ -73,7 +87,7 @@ TEST_F(ImpatienceTest, AServerThatDoesNotVoteSaysNothing) {
 }
 
 TEST_F(ImpatienceTest, ServersThatOnlyCrashNeedAQuorumOfComplaints) {
-  Impatience paxos({5, 2, false}, box_);
+  Impatience paxos({5, 2, false}, std::nullopt, box_);
   paxos.follow(4, true);
   paxos.complain();
   paxos.on_message(2, complaint());

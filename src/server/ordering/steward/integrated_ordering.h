@@ -46,7 +46,7 @@ class IntegratedOrdering final : public Ordering {
   bool hand_over() override { return shared_.lead.hand_over(); }
   void move_lead(const wire::LeadRequest& request) override { shared_.lead.on_request(request); }
   void on_peer_loss(ServerId peer, bool is_lost) override {
-    shared_.conditions.on_loss(peer, is_lost);
+    shared_.conditions.on_loss(peer, Conditions::Loss::kClosed, is_lost);
   }
   void finish_step() override;
   void seal_output() override;

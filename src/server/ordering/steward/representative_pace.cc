@@ -358,7 +358,9 @@ bool RepresentativePace::finish_step(const Position& now) {
   const bool is_same_view = views_.local == now.core.view.local;
   follow_views(now);
   follow_deliveries(now.core.aru);
-  if (box_.ignores(box_.in_site(now.core.representative)) || shared_.lead.wants_other_server()) {
+  const Duration budget = (leads() ? as_leader_ : as_follower_).debt.budget();
+  if (box_.ignores(box_.in_site(now.core.representative)) || shared_.lead.wants_other_server() ||
+      shared_.lead.is_leader_silent_for(budget)) {
     complain();
   }
   const bool has_complaints = box_.now() < complaints_end_;
