@@ -558,14 +558,14 @@ groups:
             `steward cluster replace-server --server {{ or $labels.peer_name "NAME" }} --address
             HOST:PORT --out DIR`. See docs/recovery.md#a-server-is-byzantine.
 
-      # A member's sequence number and digest as labels. It exists only while the state rests.
+      # The sequence number and digest of a member's last checkpoint, as labels.
       - record: steward:member:state
         expr: |
           count_values by (cluster, instance) ("digest",
-            max by (cluster, instance) (steward_state_digest{role!="gateway"}))
+            max by (cluster, instance) (steward_checkpoint_digest{role!="gateway"}))
             * on (cluster, instance) group_left (sequence)
           count_values by (cluster, instance) ("sequence",
-            max by (cluster, instance) (steward_sequence))
+            max by (cluster, instance) (steward_checkpoint_sequence))
             * on (cluster, instance) group_left (site, role, server) steward:process:target
             unless on (cluster, instance) steward:process:outdated
       # The members at the same sequence number that disagree with this one are at least as many as
@@ -582,8 +582,8 @@ groups:
             ) >= count by (cluster, site, role, sequence, digest) (steward:member:state)
               >= on (cluster, site, role) group_left steward:group:witnesses)
 
-      # Digests can rarely be compared under load or while agreed time ticks, but the server notices
-      # a checkpoint that is not its own.
+      # Under heavy load, the members are rarely at the same checkpoint when they are scraped, but the
+      # server notices a stable checkpoint that is not its own.
       # A new server at the same instance does not inherit the alert. The command has no name, because
       # only the suspect and the targets file could supply one.
       - alert: StewardServerStateDiffers

@@ -7,13 +7,18 @@
 #include "client/heavy_updates.h"
 #include "client/timers.h"
 #include "common/probe.h"
+#include "wire/limits.h"
 #include "wire/sessions.h"
 
 namespace steward::client {
 namespace {
 
-// The clock reports that waited behind the write have usually been executed by then.
-constexpr Duration kPauseAfterEarlyWrite = 250ms;
+// By then, the clock reports that waited behind an early write have usually been executed, and
+// other processes have acknowledged their results.
+constexpr Duration kPauseAfterRefusal = 250ms;
+constexpr Duration kLongestPostponement = 4s;
+// A smaller write passes the large ones, and costs little if it has to be ordered twice.
+constexpr std::size_t kLeastQueuedBytes = 2 << 10;
 
 bool is_anothers(const wire::Reply& reply, const Options& options) {
   return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
@@ -85,14 +90,26 @@ void Client::sign_next(RequestId id, Request& request, Output& out) {
   update.set_origin(options_.origin);
   update.set_is_read(request.is_read);
   update.set_is_barrier(request.is_barrier);
+  request.acknowledges = owes_acknowledgement() ? last_unawaited() : 0;
+  update.set_acknowledged(request.acknowledges);
   if (request.on_refusal != Window::kNone) {
     if (request.on_refusal == Window::kRenewed) request.asked_at = time_;
-    const Duration travel = options_.bulk_times ? options_.bulk_times->across(payload_bytes_) : 0s;
+    const bool queues = options_.bulk_times && request.payload.size() >= kLeastQueuedBytes;
+    const Duration travel = queues ? options_.bulk_times->in_overload(payload_bytes_) : 0s;
     request.window = windows_.window_for(request.asked_at, options_.margin + travel);
     update.set_stamp_ms(request.window.stamp);
     update.set_margin_ms(request.window.margin_ms);
   }
   out.to_sign.push_back({id, update.SerializeAsString()});
+}
+
+// An update is executed after all that had been executed when it was signed.
+Sequence Client::last_unawaited() const {
+  Sequence last = seen_;
+  for (const auto& [id, request] : requests_) {
+    if (request.session != 0 && !request.is_read) last = std::min(last, request.seen);
+  }
+  return last;
 }
 
 // Later requests count too, because they share its links.
@@ -150,12 +167,17 @@ void Client::update_is_late(RequestId id, Request& request, Output& out) {
   if (!request.signed_message) return;
   servers_.end_update(id, request.patience > 0);  // The server of a light one fails instead.
   ++request.waits;
-  ++request.waited;
+  const bool is_first_time = ++request.waited == 1;
+  // It may be late because the leader is silent, so the next update must not go to that alone.
+  if (is_first_time) servers_.await_all();
   weigh(request);
   if (ask_for_missing_replies(id, request, out)) return;
   if (keeps_waiting(request, out)) {
+    // A holder that may be silent gets only half a period to answer its first probe.
+    const bool is_doubted = is_first_time && request.patience > 1 && !has_holder_spoken(request);
     request.looked = servers_.now();
-    return out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
+    const Duration pause = is_doubted ? options_.retry / 2 : options_.retry;
+    return out.timers.push_back({timer_of(id, TimerKind::kRetry), pause});
   }
   if (request.chosen) servers_.failed(*request.chosen);
   ++request.attempts;
@@ -303,6 +325,12 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   free_sessions_.push_back(request.session);
   pass_turn(request, out);
   confirmed_at_ = time_;
+  acknowledged_ = std::max(acknowledged_, request.acknowledges);
+  // A client that signs no windows may be talking to servers that know no acknowledgements.
+  if (reply.result().size() > limits::kSmallResultBytes && !request.is_read &&
+      options_.margin > Duration(0)) {
+    large_result_at_ = std::max(large_result_at_, reply.sequence());
+  }
   if (request.on_refusal != Window::kNone) return take_timed_result(id, request, reply, out);
   complete(id, reply.result(), reply.sequence(), out);
 }
@@ -312,9 +340,11 @@ void Client::take_timed_result(RequestId id, Request& request, const wire::Reply
   const auto timed = wire::read_timed_result(reply.result());
   if (!timed) return complete(id, unknown_outcome("the servers' answer makes no sense"), 0, out);
   windows_.on_answer(request.window, request.asked_at, timed->agreed, time_);
-  if (request.window.contains(timed->agreed)) {
-    return complete(id, Bytes(timed->result), reply.sequence(), out);
+  if (timed->result) {
+    postponed_since_.reset();
+    return complete(id, Bytes(*timed->result), reply.sequence(), out);
   }
+  ++refusals_;
   seen_ = std::max(seen_, reply.sequence());
   servers_.end_update(id, false);
   request.session = 0;  // It is free for others.
@@ -322,13 +352,19 @@ void Client::take_timed_result(RequestId id, Request& request, const wire::Reply
   request.was_sent = false;
   request.is_refused = true;
   request.forget_servers();
-  if (timed->agreed > request.window.stamp) return end_refusal(id, request, out);
-  out.timers.push_back({timer_of(id, TimerKind::kRetry), kPauseAfterEarlyWrite});
+  Duration pause = kPauseAfterRefusal;
+  if (request.window.contains(timed->agreed)) {  // Its pause doubles until a write is executed.
+    postponed_since_ = postponed_since_.value_or(time_);
+    pause = std::clamp(time_ - *postponed_since_, kPauseAfterRefusal, kLongestPostponement);
+  } else if (timed->agreed > request.window.stamp) {
+    return end_refusal(id, request, out);
+  }
+  out.timers.push_back({timer_of(id, TimerKind::kRetry), pause});
 }
 
 void Client::end_refusal(RequestId id, Request& request, Output& out) {
   if (request.on_refusal == Window::kOnce) {
-    const Error refusal{ErrorCode::kOutsideWindow, "the write was not ordered in its time"};
+    const Error refusal{ErrorCode::kOutsideWindow, "the write was refused, and may be sent again"};
     return complete(id, refusal, 0, out);
   }
   steward::probe<"refused write is signed again">();

@@ -70,7 +70,8 @@ struct Options {
   std::optional<wire::BulkTimes> bulk_times = {};  // Large writes get so much more.
 };
 
-// What becomes of a write that is ordered too late or too early (docs/protocols/windows.md).
+// What becomes of a write that is ordered too late or too early (docs/protocols/windows.md), or
+// for whose result the servers have no room.
 enum class Window {
   kNone,     // It is executed whenever it is ordered.
   kRenewed,  // It is refused, and the client signs it again until its deadline.
@@ -189,6 +190,8 @@ class Client {
   std::size_t outstanding() const { return requests_.size(); }
   std::size_t sessions() const { return sessions_.size(); }
   const WindowChoice& windows() const { return windows_; }
+  // So many writes have missed their windows, or were postponed.
+  std::uint64_t refusals() const { return refusals_; }
   // Answers of each server that contradict what was accepted.
   const std::vector<std::uint64_t>& lies() const { return lies_; }
   // How much later than after T0 it may now repeat an update, because recent answers were slow.
@@ -233,6 +236,7 @@ class Client {
     std::optional<ServerIndex> chosen = {};  // the last of them
     bool was_sent = false;                   // in this session, to whomever
     Sequence seen = 0;                       // what had been executed when it was signed
+    Sequence acknowledges = 0;               // It carries this acknowledgement.
     Refusals refusals = {};
     std::uint32_t sessions_lost = 0;          // This counts its expired and taken sessions.
     std::uint32_t rereads = 0;                // So often a read was signed again in its session.
@@ -316,6 +320,8 @@ class Client {
   bool round_is_over(const Request& request) const;
   void query_is_late(RequestId id, Request& request, Output& out);
   void reply_received(ServerIndex from, const wire::Reply& reply, Output& out);
+  Sequence last_unawaited() const;
+  bool owes_acknowledgement() const { return large_result_at_ > acknowledged_; }
   void take_timed_result(RequestId id, Request& request, const wire::Reply& reply, Output& out);
   void end_refusal(RequestId id, Request& request, Output& out);
   void begin_barrier(Output& out);
@@ -352,6 +358,8 @@ class Client {
   ReadBarriers barriers_;
   bool pauses_barriers_ = false;  // kBarrierTimer runs.
   WindowChoice windows_;
+  std::uint64_t refusals_ = 0;
+  std::optional<Duration> postponed_since_;  // No write has been executed since then.
   Claims agreed_times_;
   Duration time_{0};
   std::optional<Duration> confirmed_at_;
@@ -359,7 +367,9 @@ class Client {
   std::map<std::uint64_t, Session> sessions_;
   std::vector<std::uint64_t> free_sessions_;  // the last used on top, so that few are kept alive
   std::uint64_t next_session_;
-  Sequence seen_ = 0;  // the newest state that an answer was from
+  Sequence seen_ = 0;             // the newest state that an answer was from
+  Sequence large_result_at_ = 0;  // The newest result that needs an acknowledgement is from there.
+  Sequence acknowledged_ = 0;     // The servers have executed this acknowledgement.
   RequestId next_request_ = 1;
   RequestId next_observed_ = 1;  // earlier requests overlap the last one that `delay_` observed
   std::vector<std::uint64_t> lies_;

@@ -30,7 +30,7 @@ void Client::probe(Output& out) {
   out.timers.push_back({kProbeTimer, options_.query_timeout / 2});
   ++probes_;
   const ServerList all = servers_.all_connected();
-  for (const ServerIndex server : all) servers_.await(server);
+  servers_.await_all();
   if (!all.empty()) out.sends.push_back({all, probe_message()});
 }
 
@@ -191,8 +191,12 @@ void Client::leap(std::uint32_t earlier_losses) {
 }
 
 // Sessions may expire while they are not used. Only who knows a recent sequence can tell that this
-// was before its update.
+// was before its update. An idle process must not keep the room of its last results from others.
 void Client::look_if_idle(Output& out) {
+  if (free_sessions_.size() == sessions_.size() && owes_acknowledgement()) {
+    steward::probe<"idle client acknowledges its results">();
+    begin_barrier(out);
+  }
   informed_ = std::exchange(idle_from_, next_request_) != next_request_ || !requests_.empty();
   if (informed_) out.timers.push_back({kIdleTimer, options_.retry});
 }

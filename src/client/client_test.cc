@@ -248,11 +248,12 @@ class HeavyUpdate : public ClientTest {
     sign_all();
     first_ = last_send();
   }
-  // Who gets it again after a T0 in which these were heard.
-  std::vector<ServerIndex> after_hearing(const std::vector<ServerIndex>& servers) {
+  // Who gets it again after a wait in which these were heard.
+  std::vector<ServerIndex> after_hearing(const std::vector<ServerIndex>& servers,
+                                         Duration wait = 2s) {
     for (const ServerIndex server : servers) query_reply(server, wire::kProbeIds, 0, "");
     out_.sends.clear();
-    client_.timer_fired(armed(2s), out_);
+    client_.timer_fired(armed(wait), out_);
     const bool sent = !out_.sends.empty() && out_.sends.back().message.has_update();
     return sent ? last_send().to : std::vector<ServerIndex>();
   }
@@ -266,7 +267,7 @@ TEST_F(HeavyUpdate, GetsTimeForItsSizeAndThenOneMoreServer) {
 
 TEST_F(HeavyUpdate, DoesNotWaitForAServerThatAloneIsSilent) {
   EXPECT_TRUE(after_hearing({}).empty());
-  EXPECT_EQ(after_hearing({0, 3}), std::vector<ServerIndex>{3});
+  EXPECT_EQ(after_hearing({0, 3}, 1s), std::vector<ServerIndex>{3});
 }
 
 TEST_F(HeavyUpdate, NoProbeCompetesWithItsCopy) {

@@ -34,7 +34,8 @@ wire::ClientMessage EpochWatch::question() const {
 
 bool EpochWatch::asks_all_sites() const {
   const ClusterConfig& config = chain_.current().config;
-  return config.cross_site_answers || (needs_several_sites_ && config.wide == WideProtocol::kPbft);
+  const bool is_foreign = needs_several_sites_ || !epochs::find_site(config, site_);
+  return config.cross_site_answers || (is_foreign && config.wide == WideProtocol::kPbft);
 }
 
 bool EpochWatch::is_confirmed() const {

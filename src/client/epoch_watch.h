@@ -27,6 +27,9 @@ class EpochWatch {
   const epochs::Chain& chain() const { return chain_; }
   // The first site takes the place of one that has been removed.
   SiteId site() const;
+  // Whether the client needs cross-site answers in the present epoch. It has not chosen to trust
+  // the site that takes the place of its own.
+  bool asks_all_sites() const;
 
   static wire::ClientMessage probe();
   // It asks for the links that follow the chain.
@@ -62,7 +65,6 @@ class EpochWatch {
 
  private:
   bool is_confirmed() const;
-  bool asks_all_sites() const;
 
   epochs::Chain chain_;
   std::string site_;

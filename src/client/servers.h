@@ -42,6 +42,9 @@ class Servers {
 
   // It owes an answer: silent until it is heard.
   void await(ServerIndex server) { servers_[server].silent = true; }
+  void await_all() {
+    for (const ServerIndex server : connected_) await(server);
+  }
   bool silent(ServerIndex server) const { return servers_[server].silent; }
 
   // Nothing came of an update that it alone got.
@@ -68,6 +71,8 @@ class Servers {
     Moment heard = 0;
     bool silent = false;
     Avoidance after_failure;
+    bool was_lost = false;
+    Duration ready_at{0};  // Until then it may still be starting.
   };
 
   // Those that are equally good, in the order of their indices from `turn` on.

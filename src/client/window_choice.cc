@@ -52,7 +52,6 @@ void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at,
     if (window.margin_ms <= widened_ms_) widen_for(distance, now);
     return;
   }
-  ++refusals_;
   if (window.stamp == 0) return;
   // While agreed time is stuck, even a rare writer has to get through.
   if (!series_ || (asked_at > series_->last + kRepeatWithin && agreed != series_->agreed)) {

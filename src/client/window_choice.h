@@ -28,7 +28,6 @@ class WindowChoice {
 
   // It is 0 unless a queue or refusals have widened the margin.
   std::uint64_t widened_margin_ms() const { return widened_ms_; }
-  std::uint64_t refusals() const { return refusals_; }
 
  private:
   // Refusals that have followed each other.
@@ -51,7 +50,6 @@ class WindowChoice {
   Duration answers_since_{0};  // They have come without a long gap since then.
   std::uint64_t widened_ms_ = 0;
   Duration needed_at_{0};  // A write last needed a good part of the widened margin then.
-  std::uint64_t refusals_ = 0;
 };
 
 }  // namespace steward::client

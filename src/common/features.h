@@ -104,7 +104,7 @@ enum class Feature : std::uint8_t {
   kTickets,
   kWriteWindows,
   kReadBarriers,
-  kResultsOfProcesses,
+  kAwaitedResults,
   kCount,
 };
 
@@ -270,8 +270,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kWriteWindows, 10,
      "An update may have a window in agreed time, outside which it is refused."},
     {Feature::kReadBarriers, 10, "An update may be a barrier, which does not reach the service."},
-    {Feature::kResultsOfProcesses, 10,
-     "Each process that uses a client key has its own room for results in the client table."},
+    {Feature::kAwaitedResults, 10,
+     "The client table keeps a large result until it is acknowledged, or postpones the write."},
 }};
 
 // New clusters begin with these rules, and servers serve clients under no others.

@@ -9,6 +9,7 @@ steward_library(sim
     checks/liveness.cc cluster/machine.cc measurement.cc checks/naive_account.cc cluster/network.cc
     cluster/reception.cc workloads/reconfigurer.cc checks/reference.cc workloads/restored_start.cc
     run.cc seeds.cc shorten.cc checks/site_checker.cc workloads/site_clients.cc
+    workloads/site_users.cc
     attacks/steady_attack.cc checks/steward_words.cc story.cc swarm.cc cluster/testbed.cc world.cc
     faults/lost_voter.cc workloads/grown_cluster.cc feature_pairs.cc faults/initial_damage.cc
     cluster/client_pool.cc cluster/cluster.cc attacks/corruption.cc
@@ -29,6 +30,7 @@ steward_library(sim
     gateways/redis_subscriber.cc gateways/redis_user.cc gateways/redis_writer.cc
     gateways/resp_reader.cc gateways/site_backend.cc gateways/socket.cc gateways/virtual_host.cc
     gateways/scripted_connection.cc gateways/worker_crew.cc gateways/hasty_publisher.cc
+    gateways/gateway_mover.cc gateways/roving_user.cc
     chosen_mechanism.cc supported_range.cc checks/vote_check.cc cluster/stores.cc
     faults/disk_faults.cc faults/lost_site.cc faults/disaster.cc workloads/founding.cc
   DEPS fmt::fmt steward_client steward_replica steward_trusted steward_service steward_net steward_storage

@@ -21,6 +21,7 @@ constexpr auto kDrawsThatChangeSettings = std::to_array<std::string_view>({
     "frames between sites are compressed",
     "key shares are renewed",
     "little patience with a censor",
+    "little room for awaited results",
     "sessions expire",
     "short wide checkpoint intervals",
     "small limits of admission",

@@ -206,6 +206,7 @@ Report report_of(const World& world) {
   report.epochs = world.chain().current().number;
   report.sequences = world.checker().agreed();
   for (const auto& clients : world.client_pool().all_clients()) {
+    if (report.update_latency.size() == world.config().sites.size()) break;  // Gateways' follow.
     report.failed += clients->failed();
     report.update_latency.push_back(summarize(clients->update_latencies()));
     report.read_latency.push_back(summarize(clients->read_latencies()));

@@ -72,6 +72,9 @@ void judge_limits(const WorldOptions& world, RangeReasons& reasons) {
   if (world.table.sessions != WorldOptions().table.sessions) {
     add_reason(reasons, fmt::format("{} sessions for each key", world.table.sessions));
   }
+  if (world.table.awaited_bytes != WorldOptions().table.awaited_bytes) {
+    add_reason(reasons, "little room for awaited results");
+  }
 }
 
 void judge_overload(const HeavyLoad& load, RangeReasons& reasons) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/site_choice.h"
 #include "common/features.h"
 #include "server/verify/chain_offer.h"
 #include "sim/drawn_limits.h"
@@ -74,6 +75,8 @@ class MechanismDraw {
     draw_collections();
     run_.world.has_redis_writers = begins_with(Feature::kPacks) &&
                                    chosen("users send pipelines and transactions to gateways", 8);
+    draw_large_results();
+    draw_moving_gateways();
     draw_deployment(run_, options_);
     draw_admission();
     draw_renewal();
@@ -473,6 +476,24 @@ class MechanismDraw {
     workload.reserves = chosen("results outgrow their reservations", 4);
   }
 
+  // Results of up to 8 KiB fill a room of 6 or 12 KiB.
+  void draw_large_results() {
+    Workload& load = run_.world.workload;
+    if (!load.has_windows || load.reserves || load.payload_bytes > 2 << 10) return;
+    load.has_large_results = chosen("writes have large results", 3);
+    if (load.has_large_results && chosen("little room for awaited results", 2)) {
+      run_.world.table.awaited_bytes = std::size_t{6 << 10} * power_of_two(2);
+    }
+  }
+
+  void draw_moving_gateways() {
+    if (!run_.world.workload.has_windows || !chosen("gateways move, and users change them", 4)) {
+      return;
+    }
+    run_.world.patience_of_gateways =
+        random_.below(4) == 0 ? client::SiteChoice::kPatience : random_.between(1s, 4s);
+  }
+
   void draw_leases() {
     if (!chosen("users take leases", 4)) return;
     run_.world.lease_users = 1;
@@ -508,7 +529,8 @@ class MechanismDraw {
     // A writer has one request, and each of two followers has an update, a read and a wait.
     const std::uint32_t users = workload.users + (run_.world.has_message_users ? 7 : 0) +
                                 (run_.world.has_collection_users ? 9 : 0) +
-                                (run_.world.has_redis_writers ? 4 : 0);
+                                (run_.world.has_redis_writers ? 4 : 0) +
+                                (run_.world.patience_of_gateways ? 4 : 0);
     limits.source_bytes = frame * users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
     // A pack holds the payload twice, and admission wants twice its size.

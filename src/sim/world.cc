@@ -53,8 +53,7 @@ World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKe
       keys_(std::move(keys)),
       domain_{keys_.directory->cluster_id().str(), config_.epoch},
       random_(options.seed),
-      checker_(keys_.directory, domain_, reference(config_, options.service),
-               options.table.sessions),
+      checker_(keys_.directory, domain_, reference(config_, options.service), options.table),
       network_(
           config_, events_, random_.fork(),
           [this](ServerId from, ServerId to, const Frame& f) {

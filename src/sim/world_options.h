@@ -41,6 +41,9 @@ struct WorldOptions {
   bool has_collection_users = false;  // sim/workloads/collection_users.h describes them.
   bool has_bursts_of_garbage = false;
   bool has_redis_writers = false;  // sim/gateways/redis_writer.h describes them.
+  // If it is set, each gateway has a client of its own, and looks for another site after so long.
+  // Further users then give up, resend and change gateways (sim/gateways/roving_user.h).
+  std::optional<Duration> patience_of_gateways = {};
   WallClocks clocks = {};
   // The first stores and runs begin as a founding leaves them. Otherwise they wait for one.
   bool is_founded = true;

@@ -31,7 +31,7 @@ inline std::uint64_t rate_or_fallback(std::uint64_t stated) {
 
 class BulkTimes {
  public:
-  explicit BulkTimes(const ClusterConfig& config) : alone_(config.sites.size() == 1) {
+  explicit BulkTimes(const ClusterConfig& config) : sites_(config.sites.size()) {
     rate_ = config.topology.wide.rate_bits_per_s;
     for (const LinkOverride& one : config.topology.overrides) {
       const std::uint64_t rate = one.link.rate_bits_per_s;
@@ -40,13 +40,19 @@ class BulkTimes {
   }
 
   // Of the slowest link between sites, in bits a second; 0: the cluster file does not say.
-  std::uint64_t rate() const { return alone_ ? 0 : rate_; }
+  std::uint64_t rate() const { return sites_ == 1 ? 0 : rate_; }
 
   // Until a busy server of the same site has received, checked and stored so much.
   static Duration within(std::size_t bytes) { return at(kWithinRate, bytes); }
   // The same of another site, where there is one.
   Duration across(std::size_t bytes) const {
-    return within(bytes) + (alone_ ? Duration(0) : at(rate_or_fallback(rate_), bytes));
+    return within(bytes) + (sites_ == 1 ? Duration(0) : at(rate_or_fallback(rate_), bytes));
+  }
+  // Until so much is ordered if every site sends as much at once, on any link that is supported.
+  Duration in_overload(std::size_t bytes) const {
+    if (sites_ == 1) return within(bytes);
+    const Duration alone = at(rate_ == 0 ? kLeastSupportedRate : rate_, bytes);
+    return within(bytes) + static_cast<std::int64_t>(sites_) * alone;
   }
 
   // More than this gives no more time: a liar could say that ever more is coming.
@@ -60,7 +66,7 @@ class BulkTimes {
     return Duration(std::min(bytes, kMostBytes) * 8'000'000 / bits_per_s);
   }
 
-  bool alone_;
+  std::size_t sites_;
   std::uint64_t rate_ = 0;
 };
 

@@ -42,9 +42,13 @@ inline constexpr std::size_t kMaxRangesPerMessage = 2048;  // of records, asked 
 inline constexpr std::size_t kMaxStateRequestBytes = 96 + 11 * kMaxRangesPerMessage;
 inline constexpr std::size_t kMaxPageGroups = 1 << 18;  // of a state: all that its keys allow
 inline constexpr std::uint64_t kStatusWindow = 64;      // sequences a Status map speaks of
-inline constexpr std::size_t kMaxClientResultBytes = 8 << 20;  // kept for one process of a client
-inline constexpr std::size_t kMaxKeyResultBytes = 32 << 20;    // kept for all processes of one key
 inline constexpr std::size_t kMaxSessionsPerClient = 4096;
+// The client table keeps so much for one key, besides the large results that clients still await.
+inline constexpr std::size_t kMaxClientResultBytes = 8 << 20;
+// Every session can keep a result of this size. A larger one is kept until it is acknowledged.
+inline constexpr std::size_t kSmallResultBytes = kMaxClientResultBytes / kMaxSessionsPerClient;
+// While the awaited results of one key exceed this, servers postpone its writes.
+inline constexpr std::size_t kMaxAwaitedResultBytes = 24 << 20;
 inline constexpr int kReportedCheckpoints = 2;            // in the report of an executor
 inline constexpr std::size_t kMaxKeyBytes = 1 << 10;      // service/kv
 inline constexpr std::size_t kMaxValueBytes = 512 << 10;  // service/kv

@@ -21,23 +21,28 @@ struct WriteWindow {
   bool contains(UnixMs time) const { return distance_to(time) <= margin_ms; }
 };
 
-// Every result of an update with a window begins with agreed time, from which its sender can tell
+// Every result of an update with a window begins with agreed time, and with a byte that says
 // whether it was executed. The service's result follows if it was.
 struct TimedResult {
+  static constexpr std::size_t kHeaderBytes = sizeof(UnixMs) + 1;
+
   UnixMs agreed = 0;
-  BytesView result;
+  std::optional<BytesView> result;
 };
 
-inline Bytes timed_result(UnixMs agreed, BytesView result) {
+inline Bytes timed_result(UnixMs agreed, std::optional<BytesView> result) {
   Bytes bytes;
-  bytes.reserve(sizeof(agreed) + result.size());
+  bytes.reserve(TimedResult::kHeaderBytes + result.value_or("").size());
   append_u64(bytes, agreed);
-  return bytes.append(result);
+  append_u8(bytes, result ? 1 : 0);
+  return bytes.append(result.value_or(""));
 }
 
 inline std::optional<TimedResult> read_timed_result(BytesView bytes) {
-  if (bytes.size() < sizeof(UnixMs)) return std::nullopt;
-  return TimedResult{read_u64(bytes, 0), bytes.substr(sizeof(UnixMs))};
+  if (bytes.size() < TimedResult::kHeaderBytes) return std::nullopt;
+  TimedResult timed{read_u64(bytes, 0), std::nullopt};
+  if (bytes[sizeof(UnixMs)] != 0) timed.result = bytes.substr(TimedResult::kHeaderBytes);
+  return timed;
 }
 
 }  // namespace steward::wire

@@ -102,7 +102,8 @@ class Model:
             values |= {"hears_site_quorum": 1, "standstill_seconds": 0, "awaits_founding": 0,
                        "lost_state": 0, "outvoted": 0}
         if role != "trusted":
-            values |= {"state_digest": 2**48 - 1, "stored_bytes": 95, "stored_limit_bytes": 0,
+            values |= {"checkpoint_digest": 2**48 - 1, "checkpoint_sequence": 48,
+                       "stored_bytes": 95, "stored_limit_bytes": 0,
                        "server_damaged_ranges": 0, "clock_seconds": clock(0),
                        "agreed_time_lag_seconds": 0}
         for metric, value in values.items():

@@ -135,7 +135,7 @@ def change_cases():
     yield "a short delay", Model().set("0.1", "epoch", "1x11 0 0 0"), []
     yield "a site claims a later epoch", flat_pbft().set("0.0 a", "epoch", 9), []
     yield "a digest of an older epoch", Model().set("0.2", "epoch", 0).set(
-        "0.2", "state_digest", 1), ["EpochBehind 0.2"]
+        "0.2", "checkpoint_digest", 1), ["EpochBehind 0.2"]
 
 
 def integrity_cases():
@@ -151,15 +151,16 @@ def integrity_cases():
     yield "one site accuses", flat_pbft().set("0.0", site, 1, peer_site="d"), []
     yield "wrong answers", Model().about("0.0", "a", "gateway_wrong_answers_total", rising(1)), [
         "WrongAnswers a"]
-    yield "digests differ", Model().set("0.2 1.1 2.5", "state_digest", 2**48 - 2), each(
+    yield "digests differ", Model().set("0.2 1.1 2.5", "checkpoint_digest", 2**48 - 2), each(
         "ServerStateDiffers", "0.2 1.1 2.5")
     yield "digests differed before writes resumed", Model().set(
-        "0.2", "state_digest", "1x7 stale"), ["ServerStateDiffers 0.2"]
-    yield "all digests differ", Model().set("1.0", "state_digest", 1).set(
-        "1.1", "state_digest", 2), each("ServerStateDiffers", "1.0 1.1 1.2")
-    yield "another sequence", Model().set("0.2", "state_digest", 1).set("0.2", "sequence", 51), []
-    yield "one server contradicts another", Model().set("0.2", "state_digest", 1).set(
-        "0.0 0.1", "state_digest", "_"), []
+        "0.2", "checkpoint_digest", "1x7 stale"), ["ServerStateDiffers 0.2"]
+    yield "all digests differ", Model().set("1.0", "checkpoint_digest", 1).set(
+        "1.1", "checkpoint_digest", 2), each("ServerStateDiffers", "1.0 1.1 1.2")
+    yield "another sequence", Model().set("0.2", "checkpoint_digest", 1).set(
+        "0.2", "checkpoint_sequence", 64), []
+    yield "one server contradicts another", Model().set("0.2", "checkpoint_digest", 1).set(
+        "0.0 0.1", "checkpoint_digest", "_"), []
     yield "a checkpoint differs", Model().set(
         "0.2", "agreement_state_differs_total", rising(1), level="local"), [
         "ServerStateDiffers 0.2"]
@@ -310,8 +311,8 @@ class Naming(PromtoolCase):
             faulty_site.about("0.0", "0.0", metric, 1, peer_address=address_of("1.0"))
         self.check(
             ("the accused takes another's name",
-             impostor.about("0.3", "0.0 0.1", *self.EVIDENCE).set("0.3", "state_digest", 1).about(
-                 "0.2", "0.3", *self.EVIDENCE),
+             impostor.about("0.3", "0.0 0.1", *self.EVIDENCE).set(
+                 "0.3", "checkpoint_digest", 1).about("0.2", "0.3", *self.EVIDENCE),
              (alert, self.GUILTY), ("TargetMislabelled", {"instance": "0.3"}),
              ("ServerStateDiffers", {"instance": "0.3"})),
             ("a witness gives a false name",
@@ -341,7 +342,7 @@ class Naming(PromtoolCase):
         for name, values in ("a-removed0", before), (name_of("0.3"), after):
             model.set("0.3", "info", values, own_site="a", own_role="server", own_server="0.3",
                       own_name=name)
-        model.set("0.3", "state_digest", before)
+        model.set("0.3", "checkpoint_digest", before)
         model.about("0.3", "a", self.WRONG[0], "0+1x9 stale", peer_name="a-removed0")
         lagging = Model([PAXOS], quorum=1).set("0.0", "epoch", 0)
         for metric in "member_info", "evidence_against_server":
@@ -360,7 +361,8 @@ class Naming(PromtoolCase):
                    ("down under a wrong name", stopped, ("ProcessDown", {"instance": "0.3"}), spare))
 
     def test_a_relabelled_target_has_one_voice(self):
-        model = Model([PBFT], quorum=1).set("0.2", "state_digest", 1).set("0.0 0.1", "sequence", 51)
+        model = Model([PBFT], quorum=1).set("0.2", "checkpoint_digest", 1).set(
+            "0.0 0.1", "checkpoint_sequence", 64)
         # After a restart, Prometheus finds the series of the old labels for five more minutes.
         model.series["before"] = {
             series.replace('server="0.2"', 'server="0.4"'): values.replace(f"x{MINUTES}", "x11")

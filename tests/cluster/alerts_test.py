@@ -151,9 +151,10 @@ class Waits(MonitoredCase):
 class StewardProtocol(MonitoredCase):
     wide = "steward"
     local = "pbft"
+    ordering = CHECKPOINTS
 
     def test_it_rests_without_alerts_and_loses_a_site(self):
-        self.write(5)
+        self.write(20)
         wait_for("all twelve states are compared", lambda: self.query(
             "count by (sequence, digest) (steward:member:state) == 12"))
         self.expect()

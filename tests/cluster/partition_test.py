@@ -1,4 +1,5 @@
-"""What clients of a site that is cut off are told, through a gateway that moves and one that stays."""
+"""What clients of a site that is cut off are told, through a gateway that moves and one that stays,
+and what becomes of their writes in a stall."""
 
 import unittest
 from contextlib import suppress
@@ -52,6 +53,31 @@ class Partition(HttpCase):
         local.command("READWRITE")
         self.assertEqual(local.command("GET", "access"), b"revoked")
         self.assertEqual(moving.command("INCR", "moves"), 2)
+
+
+class Stall(HttpCase):
+    sites = 1
+    clients = ("strict",)
+
+    def test_a_resend_and_a_write_behind_its_timeout_are_not_executed(self):
+        port = self.cluster.start_gateway(0, "strict", "--write-timeout", "2s")
+        waiting = self.enterContext(Redis("127.0.0.1", port, PATIENCE_S))
+        waiting.command("SET", "count", 0)
+        for server in 2, 3:
+            self.cluster.kill_server(0, server)
+        waiting.send([("SET", "sent", 1)])
+        with self.assertRaises(TimeoutError), Redis("127.0.0.1", port, 3) as impatient:
+            impatient.command("INCR", "count")
+        waiting.send([("SET", "queued", 1)])
+        resending = self.enterContext(Redis("127.0.0.1", port, PATIENCE_S))
+        resending.send([("INCR", "count")])
+        for server in 2, 3:
+            self.cluster.start_server(0, server)
+        self.assertIn("CLUSTERDOWN", str(waiting.receive(2)[1]))
+        self.assertEqual(waiting.command("EXISTS", "queued"), 0)
+        # The original may have missed its window, in which case the resend takes its place.
+        self.assertRegex(str(resending.receive(1)[0]), "^1$|UNKNOWN|CLUSTERDOWN")
+        self.assertLessEqual(int(waiting.command("GET", "count")), 1)
 
 
 if __name__ == "__main__":

@@ -93,7 +93,7 @@ inline constexpr Need kNeeds[] = {
     {"ordered read", Feature::kUnstoredReads, Difference::kCheckpoint},
     {"write with a margin", Feature::kWriteWindows},
     {"write as a barrier", Feature::kReadBarriers},
-    {"results of two processes", Feature::kResultsOfProcesses, Difference::kCheckpoint},
+    {"results of two processes", Feature::kAwaitedResults, Difference::kCheckpoint},
     {"cleanup in a full store", Feature::kUnchargedRebuilds},
     {"hidden names", Feature::kHiddenNames},
     {"pinned script", Feature::kPinnedScripts},

@@ -13,10 +13,14 @@ constexpr Duration kLongestPause = 4s;
 
 class LostLeaders : public WorldCase, public testing::WithParamInterface<NamedCluster> {
  protected:
-  void start(Duration think = 50ms) {
+  void start(Duration think = 50ms, std::uint32_t payload_bytes = 200) {
     config_ = GetParam().config;
     WorldOptions options;
-    options.workload = {.users = 1, .think = think, .read_percent = 0, .has_windows = true};
+    options.workload = {.users = 1,
+                        .think = think,
+                        .payload_bytes = payload_bytes,
+                        .read_percent = 0,
+                        .has_windows = true};
     options.closes_connections = true;
     world_ = *World::make(config_, options);
     world_->start_clients();
@@ -48,14 +52,25 @@ TEST_P(LostLeaders, NoServerThatCrashesPausesWritesForLong) {
   }
 }
 
-// An update that only the silent leader has got must be repeated before its timeout can begin.
-TEST_P(LostLeaders, AServerThatFallsSilentCostsAtMostARepeatAndATimeout) {
-  const auto& timeouts = GetParam().config.timeouts;
-  const Duration bound = timeouts.client_retry + timeouts.view_change + 500ms;
+// The silent leader may be the only server that knows of any work, and a client's next write must
+// not go to it again.
+TEST_P(LostLeaders, NeitherDoesOneThatFallsSilent) {
   for (const ServerId id : {ServerId{0, 0}, {0, 1}, {1, 0}, {1, 1}}) {
-    start();
-    world_->inject(Pause{id});
-    EXPECT_LT(longest_wait(), bound) << to_string(id);
+    for (const Duration phase : {0ms, 350ms, 700ms}) {
+      start(phase == 0ms ? 50ms : 2 * phase);
+      world_->run_for(phase);
+      world_->inject(Pause{id});
+      EXPECT_LT(longest_wait(), kLongestPause) << to_string(id) << " at " << phase / 1ms;
+    }
+  }
+}
+
+TEST_P(LostLeaders, NorDoesItPauseLargeWritesForLong) {
+  for (const Duration phase : {0ms, 100ms, 200ms}) {
+    start(50ms, 70'000);
+    world_->run_for(phase);
+    world_->inject(Pause{{0, 0}});
+    EXPECT_LT(longest_wait(), kLongestPause) << phase / 1ms;
   }
 }
 
@@ -102,6 +117,43 @@ TEST_F(LostLeader, IsReplacedOnceTwoServersHaveLostTheirConnections) {
   world_->machine({0, 2}).lose_peer({0, 0}, true);
   world_->run_for(100ms);
   EXPECT_EQ(status({0, 1}).local_view(), 1U);
+}
+
+class QuietSite : public WorldCase {
+ protected:
+  void start(std::uint32_t payload_bytes) {
+    config_ = test_cluster(1, 4);
+    WorldOptions options;
+    options.workload = {.users = 1,
+                        .think = 1s,
+                        .payload_bytes = payload_bytes,
+                        .read_percent = 0,
+                        .has_windows = true};
+    world_ = *World::make(config_, options);
+    world_->start_clients();
+    world_->run_for(2500ms);
+  }
+};
+
+TEST_F(QuietSite, KeepsALeaderThatStallsForLessThanItsBudget) {
+  for (Duration phase = 0ms; phase < 1s; phase += 150ms) {
+    start(200);
+    world_->stop_clients();
+    world_->run_for(phase);
+    world_->inject(Pause{{0, 0}});
+    world_->run_for(1900ms);
+    world_->heal();
+    world_->run_for(2s);
+    EXPECT_EQ(status({0, 1}).local_view(), 0U) << phase / 1ms;
+  }
+}
+
+TEST_F(QuietSite, RepeatsAVeryLargeWriteThatASilentServerHolds) {
+  start(600'000);
+  world_->inject(Pause{{0, 0}});
+  world_->clients(0).watch_waits();
+  world_->run_for(12s);
+  EXPECT_LT(world_->clients(0).longest_waits().at(0), kLongestPause);
 }
 
 TEST_F(LostLeader, StaysIfTheFirstConnectionIsBack) {

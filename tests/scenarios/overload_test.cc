@@ -303,6 +303,7 @@ class ThinLinks : public WorldCase, public testing::WithParamInterface<NamedClus
     config_.topology.wide = {};
     WorldOptions options;
     options.workload.other_requests = kBurst.writers;
+    options.workload.has_windows = true;
     options.throttles = true;
     world_ = *World::make(config_, options);
     world_->network().set_wide_links(links);

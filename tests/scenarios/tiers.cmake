@@ -4,6 +4,9 @@
 # cheapest. Each subject keeps its cheapest scenario in CI, however long that takes.
 set(ci_scenarios
   Architectures/ThinLinks.*
+  Architectures/LostLeaders.N*
+  Architectures/WriteWindows.ABurst*
+  MovingGateway.*
   Architectures/LateReturn.ARenewalYields*
   Architectures/LateReturn.ASiteThatCouldAsk*
   AheadAlone.WhatItCommittedIsNotReplacedByAClaimOfAnotherKind

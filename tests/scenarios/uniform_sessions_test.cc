@@ -43,5 +43,28 @@ TEST_F(UniformSessions, LargeResultsOfUpdatesWithoutAnOriginExpireNoSession) {
   EXPECT_LE(kept_bytes, limits::kMaxClientResultBytes);
 }
 
+// A trusted node does not know agreed time either, so no window may apply to what it follows.
+TEST_F(UniformSessions, AnOperatorsStepIsTakenAlikeHoweverLateItIs) {
+  crypto::KeyDirectory keys = *keys_.directory;
+  keys.rules = kNewestRules;
+  keys.operators = {keys_.client->public_key()};
+  state::PageSet pages;
+  state::Execution execution(std::make_unique<state::testing::Notebook>(), pages,
+                             std::make_shared<const crypto::KeyDirectory>(keys));
+  OrderTable node(keys, {}, box_);
+  wire::Update raise;
+  raise.set_client(keys_.client->public_key());
+  raise.set_session(1);
+  raise.set_timestamp(1);
+  raise.set_raise_rules(kNewestRules);
+  raise.set_stamp_ms(1'000'000);
+  raise.set_margin_ms(1);
+  const auto batch = wire::make_batch({sign(raise)});
+  execution.execute(1, batch);
+  node.execute(1, batch);
+  EXPECT_EQ(execution.take_replies().at(0).result(), std::to_string(kNewestRules));
+  EXPECT_TRUE(execution.due(key(1, 2)) && node.due(key(1, 2)));
+}
+
 }  // namespace
 }  // namespace steward::trusted

@@ -49,12 +49,13 @@ def applies(system: Point, attack: str) -> bool:
 
 
 def with_few_clients(system: Point) -> Point:
-    return replace(system, clients=12, duration_s=2 * system.duration_s)
+    return replace(system, clients=12, duration_s=2 * system.duration_s, has_windows=True)
 
 
 def near_saturation(system: Point) -> Point:
     """These clients keep the busiest link or processor in use for most of the time."""
-    return replace(system, clients=200 if system.sites == 1 else 300 * system.sites)
+    return replace(system, clients=200 if system.sites == 1 else 300 * system.sites,
+                   has_windows=True)
 
 
 def attacks(quick: bool) -> Experiment:
@@ -120,7 +121,8 @@ def overload(quick: bool) -> Experiment:
     """The capacity is the rate of one link, because the leader site sends each update over each of
     its links."""
     def points(system: Point, loads: list[float]) -> dict[float, Point]:
-        thin = replace(system, latency_ms=25, rate_mbit=2, clients=72, payload=50_000)
+        thin = replace(system, latency_ms=25, rate_mbit=2, clients=72, payload=50_000,
+                       has_windows=True)
         return {load: replace(thin, options=("--overload=30", "--stated-rate=none",
                                              f"--offered={load * thin.rate_mbit:g}Mbit/s"))
                 for load in loads}

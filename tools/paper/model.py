@@ -69,7 +69,8 @@ def compare(program: Path, driver: Path, runner: Runner) -> tuple[str, list[list
     for name, wide in (("Paxos over PBFT", "paxos"), ("Steward", "steward")):
         real = real_rate(program, driver, wide)
         simulated = runner.run(Point(wide, "pbft", sites=SITES, servers=4, testbed="pairs",
-                                     clients=SITES, duration_s=SECONDS / 2, options=options))
+                                     clients=SITES, duration_s=SECONDS / 2, options=options,
+                                     has_windows=True))
         rate = RATE.of(simulated)
         rows.append([name, str(SITES), f"{real:.1f}", f"{rate:.1f}", f"{rate / real:.2f}",
                      f"{SITES / real * 1e3:.0f} ms", f"{LATENCY.of(simulated):.0f} ms"])

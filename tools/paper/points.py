@@ -45,6 +45,7 @@ class Point:
     duration_s: float = 1
     attack: str = ""
     cross_site_answers: bool = False
+    has_windows: bool = False  # Real clients' writes have them, and those of the papers do not.
     ordering: tuple[str, ...] = ()
     timeouts: tuple[str, ...] = ()
     options: tuple[str, ...] = ()
@@ -74,7 +75,8 @@ class Point:
                   "clients": self.clients, "reads": self.reads, "payload": self.payload,
                   "pause": self.pause_s, "duration": self.duration_s, "attack": self.attack,
                   "copies": self.copies}
-        return [f"--{name}={value}" for name, value in values.items() if value] + list(self.options)
+        flags = [f"--{name}={value}" for name, value in values.items() if value]
+        return flags + ([] if self.has_windows else ["--no-windows"]) + list(self.options)
 
 
 def commit_of(repository: Path) -> str:

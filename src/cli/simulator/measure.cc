@@ -44,6 +44,7 @@ struct MeasureFlags {
   double overload_s = 0;
   std::string offered;
   std::uint32_t processes = 1;
+  bool has_no_windows = false;
   bool json = false;
 };
 
@@ -157,7 +158,7 @@ Result<sim::MeasureOptions> options_of(const MeasureFlags& flags, ClusterConfig&
   if (Status set = set_costs(flags, config, world); !set) return set.error();
   world.cores = flags.cores;
   world.skips_spare_votes = true;
-  world.workload.has_windows = flags.overload_s > 0;  // The papers' clients have none.
+  world.workload.has_windows = !flags.has_no_windows;
   world.workload.total_users = flags.clients;
   world.workload.read_percent = flags.reads;
   world.workload.payload_bytes = flags.payload;
@@ -348,6 +349,9 @@ void add_load_options(process::Verb verb, MeasureFlags& flags) {
   verb.add_option("--pause", flags.pause_s, "Seconds that a client waits between its requests")
       .between(0.0, 30.0)
       .show_default();
+  verb.add_flag("--no-windows", flags.has_no_windows,
+                "Sign writes without windows, as the papers' clients do. Agreed\n"
+                "time then does not tick");
   verb.add_option("--attack", flags.attack,
                   "Measure under this attack, by as many servers or sites as the\n"
                   "cluster tolerates. It begins 10 s before the measurement:" +

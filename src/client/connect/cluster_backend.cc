@@ -343,7 +343,6 @@ void ClusterBackend::Impl::on_epoch_answer(const Bytes& frame) {
 }
 
 void ClusterBackend::Impl::move_to(const std::string& site, bool needs_several_sites) {
-  options_.needs_several_sites = needs_several_sites;
   watch_ = client::EpochWatch(watch_.chain(), site, needs_several_sites);
   change_servers();
   client_.restart_watch();
@@ -356,7 +355,7 @@ void ClusterBackend::Impl::change_servers() {
   options_.config = now.config;
   options_.directory = now.keys;
   options_.site = watch_.site();
-  options_ = with_chain(std::move(options_));
+  options_.config.cross_site_answers = watch_.asks_all_sites();
   channels_.clear();
   held_.clear();
   reached_.clear();
@@ -469,7 +468,7 @@ std::vector<std::pair<std::string, std::string>> ClusterBackend::Impl::facts() c
           {"steward_write_replicas", std::to_string(client::write_replicas(options_.config))},
           {"steward_epoch", std::to_string(watch_.chain().current().number)},
           {"steward_unconfirmed_seconds", std::to_string(client_.unconfirmed_for() / 1s)},
-          {"steward_refused_writes", std::to_string(client_.windows().refusals())},
+          {"steward_refused_writes", std::to_string(client_.refusals())},
           {"steward_widened_margin_ms", std::to_string(client_.windows().widened_margin_ms())},
           {"steward_sessions", std::to_string(client_.sessions())},
           {"steward_wrong_answers", std::to_string(lies)},
@@ -491,7 +490,7 @@ void ClusterBackend::Impl::measure(metrics::Samples& samples) const {
   samples.add(counters::kMalformedFrames, malformed_);
   samples.add(counters::kSessions, client_.sessions());
   samples.add(counters::kUnconfirmed, static_cast<std::uint64_t>(client_.unconfirmed_for() / 1s));
-  samples.add(counters::kRefusedWrites, client_.windows().refusals());
+  samples.add(counters::kRefusedWrites, client_.refusals());
   samples.add(counters::kWidenedMargin, client_.windows().widened_margin_ms());
 }
 

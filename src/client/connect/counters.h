@@ -37,7 +37,7 @@ inline constexpr metrics::Gauge kAway{{
     "Whether the gateway uses another site than its own."}};
 inline constexpr metrics::Counter kRefusedWrites{{
     "gateway_refused_writes", kUpdates, "",
-    "The servers have refused a write, because it was ordered outside its window."}};
+    "The servers have refused a write outside its window, or without room for its result."}};
 inline constexpr metrics::Gauge kWidenedMargin{{
     "gateway_widened_margin", kMilliseconds, "",
     "The margin that a queue or lasting refusals have given the windows of writes, or 0."}};

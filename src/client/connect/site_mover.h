@@ -1,53 +1,47 @@
-// SiteMover moves a gateway's backend to another site while its own cannot order, and back
-// (docs/protocols/clients.md#moving-to-another-site). A second backend, the scout, tries a site
-// first, so that the gateway keeps its local reads if no site can order. It runs on the
-// io_context's thread.
+// SiteMover carries out what client::SiteChoice decides for a gateway's backend, with a second
+// backend as the scout, and logs it. It runs on the io_context's thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "client/connect/cluster_backend.h"
+#include "client/site_choice.h"
 
 namespace steward::connect {
 
 class SiteMover {
  public:
-  // It outlasts a failover.
-  static constexpr Duration kPatience = 10s;
-
   // Both references must exist for as long as the context runs, and so must this object. `home`
   // names the gateway's own site.
   SiteMover(boost::asio::io_context& context, ClusterBackend& backend, std::string home,
             bool may_move);
 
-  // Whether the present site has given no sign for kPatience that it can order.
-  bool is_stalled() const { return backend_.unconfirmed_for() >= kPatience; }
-  bool is_away() const;
+  // Whether the present site has long given no sign that it can order.
+  bool is_stalled() const { return choice_.is_stalled(place()); }
+  bool is_away() const { return choice_.is_away(place()); }
 
  private:
+  using Action = client::SiteChoice::Action;
+
+  client::SiteChoice::Place place() const;
   void tick();
   void log_stall();
-  void choose_scout();
-  void send_scout(SiteId site);
-  void on_scouted(bool has_ordered);
-  void follow_scout();
+  void perform(const std::optional<Action>& action);
+  void send_scout(const Action& action);
+  void move(const Action& action);
 
   boost::asio::io_context& context_;
   ClusterBackend& backend_;
-  const std::string home_;
-  const bool may_move_;
+  client::SiteChoice choice_;
   boost::asio::steady_timer timer_;
   std::unique_ptr<ClusterBackend> scout_;
-  std::uint64_t scouts_ =
-      0;  // It numbers them, because the answer of a replaced one may be posted.
-  Duration scout_age_{0};
-  std::optional<Duration> succeeded_at_;  // The scout had this age then.
-  std::size_t turn_ = 0;
-  bool was_stalled_ = false;  // as the log has it
+  std::uint64_t actions_ = 0;  // The answer of a scout may be posted just before it is replaced.
+  bool was_stalled_ = false;   // as the log has it
 };
 
 }  // namespace steward::connect

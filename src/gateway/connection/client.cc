@@ -13,7 +13,6 @@ namespace steward::gateway {
 
 namespace {
 
-constexpr std::chrono::seconds kHandshakeLimit(10);
 // What a stranger can make us hold, and answer, at once.
 constexpr std::size_t kStrangerBytes = 4 << 10;
 constexpr std::size_t kWriteBytes = 64 << 10;
@@ -54,6 +53,7 @@ void Client::close() {
 
 void Client::end() {
   const auto self = shared_from_this();
+  common_.look_for_freeze();
   close();
   if (auto popped = std::exchange(popped_, std::nullopt))
     common_.pops->returns().add(*std::move(popped));
@@ -81,23 +81,6 @@ void Client::check_password() {
   }
 }
 
-// Thousands of checks in one event would hold up all clients.
-void Client::check_certificate() {
-  if (std::exchange(doubts_certificate_, true) || phase_ != Phase::kServing) return;
-  common_.handshakes->add([self = shared_from_this()] {
-    if (!self->connection_) return;
-    self->end_if_certificate_is_revoked();
-    self->common_.settle();
-  });
-}
-
-void Client::end_if_certificate_is_revoked() {
-  if (!std::exchange(doubts_certificate_, false)) return;
-  if (const Status valid = stream_->tls()->check_certificate(); !valid) {
-    revoke("its certificate is not accepted any more: " + valid.error().message);
-  }
-}
-
 bool Client::dispensable(Duration now) const {
   const Session& session = connection_->session();
   const bool used = session.active != session.connected;
@@ -115,53 +98,6 @@ void Client::note_standing() {
   } else {
     common_.strangers.erase(number_);
   }
-}
-
-void Client::limit_handshake() {
-  phase_ = Phase::kGreeting;
-  deadline_ =
-      common_.host.after(kHandshakeLimit, [this] { refuse_handshake("it took longer than 10 s"); });
-}
-
-void Client::greet() {
-  std::string reason;
-  const Io outcome = stream_->tls()->greet(reason);
-  if (outcome == Io::kWouldBlock) return wait_readable();
-  // A client that has sent nothing has only looked whether the port is there.
-  if (outcome == Io::kEnded) return reason.empty() ? end() : refuse_handshake(reason);
-  phase_ = Phase::kHandshake;
-  shake_hands();
-}
-
-void Client::shake_hands() {
-  common_.handshakes->add([self = shared_from_this()] {
-    if (self->connection_) self->go_on_with_handshake();
-  });
-}
-
-// It can make us hold some 200 KiB, which is too much for as many as may be clients.
-void Client::go_on_with_handshake() {
-  auto& under_way = common_.in_handshake;
-  if (!under_way.contains(number_) && under_way.size() >= common_.max_handshakes) {
-    under_way.begin()->second->refuse_handshake("too many others came meanwhile");
-  }
-  under_way.emplace(number_, this);
-  std::string reason;
-  const Io outcome = stream_->tls()->shake(reason);
-  if (outcome == Io::kEnded) return refuse_handshake(reason);
-  if (outcome == Io::kDone) {
-    phase_ = Phase::kServing;
-    deadline_.reset();
-    under_way.erase(number_);
-    note_standing();
-    end_if_certificate_is_revoked();  // A handshake uses the authorities with which it began.
-  }
-  if (connection_) wait_readable();
-}
-
-void Client::refuse_handshake(const std::string& reason) {
-  common_.shared.failed_handshakes.add("no TLS handshake with " + address_ + ": " + reason);
-  end();
 }
 
 void Client::wait_readable() {
@@ -307,7 +243,7 @@ void Client::wake() {
 }
 
 void Client::tick(Duration now) {
-  if (client_wait_.begin_to_watch() && has_sent_write_) note_sent_write();
+  watch_write(/*after_freeze=*/false);
   if (pops_since_ && has_left_pop()) return end();
   if (pops_since_ && is_paused_ && now - *pops_since_ >= common_.shared.request_deadline) {
     return answered(cluster_is_silent());
@@ -368,6 +304,10 @@ bool Client::read(Budget& budget) {
     connection_->receive({common_.scratch.data(), size});
     client_wait_.on_read(size);
     input_mark_ = common_.shared.fan_out->barrier().mark();
+    if (const auto frozen_at = common_.look_for_freeze()) {
+      client_wait_.begin(*frozen_at);
+      watch_write(/*after_freeze=*/true);
+    }
     follows_a_pop_ |= common_.may_bring_job_record(client_wait_);
     budget.input -= size;
     gathered_ += size;
@@ -448,6 +388,10 @@ Connection::Request Client::take_request() {
 void Client::note_sent_write() {
   has_sent_write_ = true;
   if (client_wait_.is_watched()) common_.resends.add(number_, connection_->digest_of_request());
+}
+
+void Client::watch_write(bool after_freeze) {
+  if (client_wait_.begin_to_watch(after_freeze) && has_sent_write_) note_sent_write();
 }
 
 // A request takes no room in the scheduler while it pauses.

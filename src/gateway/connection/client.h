@@ -44,6 +44,7 @@ class Client : public std::enable_shared_from_this<Client> {
   const Connection& connection() const { return *connection_; }
   // The request has left. If it can be taken for the original of a resend, the next tick notes it.
   void note_sent_write();
+  void watch_write(bool after_freeze);
 
   // Call it when the gateway begins to stop.
   void refuse_pop();

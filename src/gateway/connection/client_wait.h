@@ -47,11 +47,12 @@ class ClientWait {
     queued_since_ = are_some_unread ? unread_since_ : std::nullopt;
   }
 
-  // Call it every second. It returns true once in a wait, if the client may still hang up in it.
-  bool begin_to_watch() {
+  // Call it every second. It returns true once in a wait, if the client may still hang up in it, or
+  // may have done so while the gateway was frozen.
+  bool begin_to_watch(bool after_freeze) {
     if (!since_ || has_looked_) return false;
     has_looked_ = true;
-    return is_watched_ = !stream_.has_hung_up();
+    return is_watched_ = after_freeze || !stream_.has_hung_up();
   }
   bool is_watched() const { return is_watched_; }
 

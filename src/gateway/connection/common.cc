@@ -13,6 +13,7 @@ namespace steward::gateway {
 namespace {
 
 constexpr std::chrono::seconds kTickInterval(1);
+constexpr Duration kLateTick = kTickInterval + ClientWait::kLongWait;  // after the last one
 constexpr Duration kStopInterval = 10ms;
 // Subscriptions that a gateway cannot withdraw in this time lapse by themselves.
 constexpr Duration kLongestWithdrawal = 1s;
@@ -67,10 +68,12 @@ void Common::start() {
 void Common::tick() {
   tick_ = host.after(kTickInterval, [this] { tick(); });
   const Duration time = now();
+  const Duration read_until = look_for_freeze().value_or(time);
+  ran_at_ = time;
   for (auto next = clients.begin(); next != clients.end();) (next++)->second->tick(time);
   shared.fan_out->waiters().pass_seconds(kTickInterval.count());
   shared.fan_out->check_confirmation();
-  resends.expire(time);
+  resends.expire(read_until);
   pops->tick(time, shared.request_deadline);
   for (const std::uint64_t number : buffers.overdue(now())) {
     Client& client = *clients.at(number);
@@ -86,6 +89,17 @@ void Common::tick() {
         "shorter pipelines, or read replies while sending");
   }
   settle();
+}
+
+std::optional<Duration> Common::look_for_freeze() {
+  const Duration time = now();
+  if (ran_at_ && time - *ran_at_ >= kLateTick) {
+    probe<"gateway notices that it was frozen">();
+    frozen_at_ = *std::exchange(ran_at_, time);
+    catches_up_until_ = time + kTickInterval;
+    for (const auto& [number, client] : clients) client->watch_write(/*after_freeze=*/true);
+  }
+  return time < catches_up_until_ ? std::optional(frozen_at_) : std::nullopt;
 }
 
 void Common::check_passwords() {
@@ -176,10 +190,13 @@ void Common::send(std::uint64_t number, Connection::Request request) {
 }
 
 // What a client has abandoned long ago cannot be about that job.
-bool Common::may_bring_job_record(const ClientWait& wait) const {
-  return pops->follows_a_pop(now()) &&
-         (wait.age_of_commands(now()) < OutstandingPops::kTimeToRecord ||
-          !wait.has_given_up(now()));
+bool Common::may_bring_job_record(const ClientWait& wait) {
+  constexpr Duration kSoon = OutstandingPops::kTimeToRecord;
+  const auto follows = [&](Duration job, Duration time) {
+    return time - job < kSoon && (wait.age_of_commands(time) < kSoon || !wait.has_given_up(now()));
+  };
+  return follows(gave_job_at_, now()) ||
+         follows(gave_job_before_freeze_at_, look_for_freeze().value_or(now()));
 }
 
 bool Common::has_left(std::uint64_t number) const {
@@ -191,6 +208,7 @@ bool Common::has_left(std::uint64_t number) const {
 // left.
 bool Common::admit_write(std::uint64_t number, const Connection::Request& request) {
   Client& client = *clients.at(number);
+  look_for_freeze();
   if (request.has_window() && has_left(number)) {
     probe<"gateway drops the write of a client that has given up">();
     fail_later(number, {ErrorCode::kUnavailable,
@@ -203,7 +221,7 @@ bool Common::admit_write(std::uint64_t number, const Connection::Request& reques
       (shared.write_timeout > 0s && client.wait().age_of_commands(now()) >= shared.write_timeout);
   if (request.has_window() && is_overdue) {
     fail_later(number, {ErrorCode::kUnavailable,
-                        "the cluster has not ordered this write in time: nothing was done"});
+                        "this write has waited too long to be ordered: nothing was done"});
     return false;
   }
   if (request.pop) return true;  // The gateway returns what an abandoned pop has taken.
@@ -241,6 +259,7 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
       found->second->answered(result);
     }
   };
+  look_for_freeze();
   const bool may_be_executed = answer.ok() || answer.error().code == ErrorCode::kUnknown;
   if (const auto resend = resends.end(number, may_be_executed, now())) {
     end_resend(*resend, may_be_executed);
@@ -251,6 +270,8 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
     const auto found = clients.find(number);
     // The worker might have no time left to record this job.
     const bool is_too_late = popped && shared.refuses_pops;
+    if (popped) gave_job_at_ = now();
+    if (gave_job_at_ >= catches_up_until_) gave_job_before_freeze_at_ = gave_job_at_;
     if (found != clients.end() && !is_too_late) {
       found->second->answered(std::move(answer->result), std::move(popped));
     } else if (popped) {

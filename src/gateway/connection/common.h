@@ -44,7 +44,11 @@ class Common : public std::enable_shared_from_this<Common> {
   void stop(Duration patience, Host::Task done);
 
   // Whether the commands that a connection has now may record a job that a pop has just given out.
-  bool may_bring_job_record(const ClientWait& wait) const;
+  bool may_bring_job_record(const ClientWait& wait);
+
+  // After a freeze, any event may come before the overdue tick, so each calls this before it judges
+  // a client's wait. It returns when the freeze began, while commands that are read may be so old.
+  std::optional<Duration> look_for_freeze();
 
   Duration now() const { return std::chrono::duration_cast<Duration>(host.now() - shared.started); }
   // Does what `buffers` and `scheduler` want done. The last thing in each event, since any client
@@ -92,6 +96,12 @@ class Common : public std::enable_shared_from_this<Common> {
   std::shared_ptr<Packer> packer_ = std::make_shared<Packer>(host, backend, seen);
   std::shared_ptr<RulesWatch> rules_watch_;
   Host::Timer tick_;
+  std::optional<Duration> ran_at_;  // It has last ticked, or noticed a freeze, then.
+  Duration frozen_at_{};
+  Duration catches_up_until_{};  // It is still reading what has arrived since that freeze began.
+  // A client has last got popped elements then. The second ignores the time after a freeze.
+  Duration gave_job_at_ = -OutstandingPops::kTimeToRecord;
+  Duration gave_job_before_freeze_at_ = gave_job_at_;
   Host::Timer stop_;
   Host::Timer pause_;  // It ends a pause of the scheduler.
   std::optional<Duration> pause_ends_;

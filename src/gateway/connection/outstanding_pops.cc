@@ -23,7 +23,6 @@ void OutstandingPops::on_answer(std::list<Entry>::iterator place, Result<connect
   if (answer) {
     note_progress();
     if (entry.pop) popped = PoppedElements::in(answer->result, *entry.pop);
-    if (popped && entry.done) taken_at_ = ticked_at_;
   } else if (answer.error().code == ErrorCode::kOutsideWindow) {
     note_progress();
   } else if (entry.pop && answer.error().code == ErrorCode::kUnknown) {

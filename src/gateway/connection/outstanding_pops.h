@@ -38,7 +38,6 @@ class OutstandingPops : public std::enable_shared_from_this<OutstandingPops> {
 
   // Clients that give up and try again must not add pops for as long as an outage lasts.
   bool admits_more() const { return !is_stalled_ && !returns_->is_full(); }
-  bool follows_a_pop(Duration now) const { return now - taken_at_ < kTimeToRecord; }
   std::size_t size() const { return pops_.size(); }
   bool is_idle() const { return pops_.empty() && returns_->held() == 0; }
   ElementReturns& returns() { return *returns_; }
@@ -59,7 +58,6 @@ class OutstandingPops : public std::enable_shared_from_this<OutstandingPops> {
   std::list<Entry> pops_;  // the oldest first
   Duration ticked_at_{};
   Duration progress_at_{};
-  Duration taken_at_ = -kTimeToRecord;  // when a client last got elements
   bool is_stalled_ = false;
   bool is_probing_ = false;
 };

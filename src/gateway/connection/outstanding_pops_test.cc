@@ -147,16 +147,6 @@ TEST_F(LatePops, APopWithAnUnknownOutcomeCountsAllThatItAskedFor) {
   EXPECT_EQ(pops_->returns().lost(), 7U);
 }
 
-TEST_F(LatePops, OnlyTransactionsJustAfterADeliveryAreAwaited) {
-  call("RPUSH l a");
-  EXPECT_FALSE(pops_->follows_a_pop(now_));
-  submit(kv::request_of_lines({"BLPOP l 0"}).SerializeAsString(), false,
-         pops_->add(OrderedPop(), now_, [](const auto& /*answer*/, const auto& /*popped*/) {}));
-  execute_all();
-  EXPECT_TRUE(pops_->follows_a_pop(now_ + 1s));
-  EXPECT_FALSE(pops_->follows_a_pop(now_ + OutstandingPops::kTimeToRecord));
-}
-
 TEST_F(LatePops, OnlyASilentClusterHoldsUpOtherPops) {
   abandon("BLPOP l 0");
   pass(3600s);

@@ -31,6 +31,7 @@ void Packer::add(Kind kind, Bytes payload, connect::Backend::Callback done) {
   const std::size_t bytes = sizeof(std::uint32_t) + payload.size();
   const Manner& manner = manner_of(kind, backend_);
   if (line.bytes + bytes > manner.bytes || line.parts.size() == wire::kMaxParts) flush(kind);
+  if (line.parts.empty()) line.began = host_.now();
   line.bytes += bytes;
   line.parts.push_back({std::move(payload), std::move(done)});
   const bool all_are_back = line.expected > 0 && --line.expected == 0;
@@ -56,8 +57,11 @@ void Packer::flush(Kind kind) {
   line.expected = 0;
   if (line.parts.empty()) return;
   line.timer.reset();
-  ++line.under_way;
   line.bytes = 0;
+  if (kind.is_signed_once && host_.now() - line.began >= ClientWait::kLongWait) {
+    return give_back(std::exchange(line.parts, {}));
+  }
+  ++line.under_way;
   std::vector<BytesView> payloads;
   for (const Part& part : line.parts) payloads.push_back(part.payload);
   const bool packed = payloads.size() > 1;
@@ -68,6 +72,13 @@ void Packer::flush(Kind kind) {
     landed(kind, parts.size());
   };
   send(kind, std::move(payload), packed, while_alive(this, std::move(done)));
+}
+
+// The gateway was frozen while it gathered these writes, so their clients may have given up.
+void Packer::give_back(std::vector<Part> parts) {
+  host_.post(while_alive(this, [parts = std::move(parts)] {
+    for (const Part& part : parts) part.done(Error{ErrorCode::kOutsideWindow, "it was held up"});
+  }));
 }
 
 // Without the pause clients stay in two groups, each of which waits for the batch of the other.

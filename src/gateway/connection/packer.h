@@ -46,6 +46,7 @@ class Packer : public std::enable_shared_from_this<Packer> {
   };
   struct Line {
     std::vector<Part> parts;
+    Instant began{};  // The first of them was added then.
     std::size_t bytes = 0;
     std::size_t under_way = 0;
     std::size_t expected = 0;  // have just been answered, and have not asked again yet
@@ -53,6 +54,7 @@ class Packer : public std::enable_shared_from_this<Packer> {
   };
 
   void flush_after(Duration pause, Kind kind);
+  void give_back(std::vector<Part> parts);
   void landed(Kind kind, std::size_t parts);
   void flush(Kind kind);
   void send(Kind kind, Bytes payload, bool packed, connect::Backend::Callback done);

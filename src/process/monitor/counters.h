@@ -51,6 +51,12 @@ inline constexpr metrics::Gauge kUpdatesExecuted{{
 inline constexpr metrics::Gauge kStateDigest{{
     "state_digest", kObjects, "",
     "The first 48 bits of the state's digest. It is absent while the state keeps changing."}};
+inline constexpr metrics::Gauge kCheckpointSequence{{
+    "checkpoint_sequence", kObjects, "",
+    "The sequence number of the last checkpoint that all sites take, counted within the epoch."}};
+inline constexpr metrics::Gauge kCheckpointDigest{{
+    "checkpoint_digest", kObjects, "",
+    "The first 48 bits of that checkpoint's digest. Both are absent until a run has taken one."}};
 inline constexpr metrics::Gauge kSessions{{
     "sessions", kObjects, "",
     "The open sessions of clients."}};

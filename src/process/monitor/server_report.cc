@@ -232,16 +232,24 @@ void add_clock(const wire::ClockStatus& clock, Samples& samples) {
   samples.add(counters::kAgreedTimeLag, clock.lag_ms());
 }
 
+std::uint64_t number_of(BytesView digest) {
+  std::uint64_t number = 0;
+  for (const char byte : digest.substr(0, kDigestBytes)) {
+    number = number << 8 | static_cast<unsigned char>(byte);
+  }
+  return number;
+}
+
 void add_state(const StatusReply& status, Samples& samples) {
   samples.add(counters::kKeys, status.keys());
   samples.add(counters::kStored, status.stored_bytes());
   samples.add(counters::kStoredLimit, status.max_stored_bytes());
   if (!status.state_digest().empty()) {
-    std::uint64_t number = 0;
-    for (const char byte : status.state_digest().substr(0, kDigestBytes)) {
-      number = number << 8 | static_cast<unsigned char>(byte);
-    }
-    samples.add(counters::kStateDigest, number);
+    samples.add(counters::kStateDigest, number_of(status.state_digest()));
+  }
+  if (!status.checkpoint_digest().empty()) {
+    samples.add(counters::kCheckpointSequence, status.checkpoint_sequence());
+    samples.add(counters::kCheckpointDigest, number_of(status.checkpoint_digest()));
   }
   if (!status.has_graph()) return;
   samples.add(counters::kGraphUpdates, status.graph().updates());

@@ -272,6 +272,11 @@ TEST_F(ServerReport, HasADigestOnlyIfTheStatusHas) {
   EXPECT_FALSE(exports("steward_state_digest"));
   status_.set_state_digest(std::string(32, '\xff'));
   EXPECT_TRUE(exports("\nsteward_state_digest 281474976710655\n"));
+  EXPECT_FALSE(exports("steward_checkpoint_digest"));
+  status_.set_checkpoint_sequence(128);
+  status_.set_checkpoint_digest(std::string(5, '\0') + std::string(27, '\7'));
+  EXPECT_TRUE(exports("\nsteward_checkpoint_sequence 128\n"));
+  EXPECT_TRUE(exports("\nsteward_checkpoint_digest 7\n"));
 }
 
 }  // namespace

@@ -12,6 +12,8 @@ namespace {
 
 constexpr UnixMs kPatienceMs = ClockReporter::kPatience / 1ms;
 constexpr UnixMs kFarAheadMs = 10'000;  // A smaller error soon ceases to matter.
+// Agreed time stands still during a rest if those that it relies on fail, so a rest is short.
+constexpr Duration kLongestRest = 3s;
 constexpr UnixMs kTickMs = 1000;
 constexpr UnixMs kIntervalMs = ClockReporter::kInterval / 1ms;
 
@@ -87,26 +89,31 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
     probe<"clock reported to remove expired keys">();
     return clock;
   }
-  const auto next = next_deadline(std::max({agreed, own, has_just_reported ? reported_ : 0}));
+  // If its last report was slow, those of the others are probably under way and not lost.
+  const bool leaves_tick = !is_relied_on && rest_ > kPatience && !awaits_report();
+  const auto next = next_deadline(std::max({agreed, own, has_just_reported ? reported_ : 0}),
+                                  execution_.clock().ticks() && !leaves_tick);
   if (!next) return std::nullopt;
   return *next + (is_relied_on ? 0 : kPatienceMs);
 }
 
 // All servers tick at whole seconds, so that their reports share a batch.
-std::optional<UnixMs> ClockReporter::next_deadline(UnixMs after) const {
+std::optional<UnixMs> ClockReporter::next_deadline(UnixMs after, bool ticks) const {
   const BuiltInService* deadlines = execution_.service().deadlines();
   const auto expiry = deadlines == nullptr ? std::nullopt : deadlines->next_expiry(after);
-  if (!execution_.clock().ticks()) return expiry;
+  if (!ticks) return expiry;
   const UnixMs tick = (after / kTickMs + 1) * kTickMs;
   return std::min(tick, expiry.value_or(tick));
+}
+
+bool ClockReporter::awaits_report() const {
+  return session_ != 0 && !execution_.settled({key_, session_, timestamps_.at(session_ - 1)});
 }
 
 // A report that is overdue is repeated, because further ones would only lengthen a slow cluster's
 // queues.
 std::uint64_t ClockReporter::next_session() const {
-  const bool is_overdue = session_ != 0 && since_report_ >= kPatience &&
-                          !execution_.settled({key_, session_, timestamps_.at(session_ - 1)});
-  if (is_overdue) {
+  if (since_report_ >= kPatience && awaits_report()) {
     probe<"overdue clock report repeated">();
     return session_;
   }
@@ -142,6 +149,7 @@ std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
 void ClockReporter::wait(Duration time) {
   since_report_ += time;
   since_batch_ += time;
+  rest_ = std::clamp(awaits_report() ? rest_ + 2 * time : rest_ - time, Duration(0), kLongestRest);
   timer_.restart(time);
 }
 

@@ -39,7 +39,8 @@ class ClockReporter {
  private:
   // The clock reading from which on a report is of use, if there is one.
   std::optional<UnixMs> due_at(UnixMs clock) const;
-  std::optional<UnixMs> next_deadline(UnixMs after) const;
+  std::optional<UnixMs> next_deadline(UnixMs after, bool ticks) const;
+  bool awaits_report() const;
   UnixMs lag_at(UnixMs clock) const;
   bool owes_raise() const { return upgrade_.owes_raise(execution_.rules()); }
   bool may_have_work() const;
@@ -63,6 +64,7 @@ class ClockReporter {
   // These are sums of timer periods, because the time of day may jump.
   Duration since_report_ = kPatience;
   Duration since_batch_{0};
+  Duration rest_{0};  // It grows while a report is under way, and shrinks half as fast afterwards.
 };
 
 }  // namespace steward::replica

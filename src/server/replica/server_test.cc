@@ -205,7 +205,7 @@ const std::map<int, ordering::Binding> kBinding = {
     {wire::KIND_SITE_WORD, ordering::Binding::kByContent},
     {wire::KIND_PROPOSALS, ordering::Binding::kNever},
     {wire::KIND_RENEWAL_EVENT, ordering::Binding::kNever},
-    {wire::KIND_PACE, ordering::Binding::kNever},
+    {wire::KIND_PACE, ordering::Binding::kByContent},
     {wire::KIND_DETOUR, ordering::Binding::kByContent},
     {wire::KIND_DETOURED, ordering::Binding::kNever},
     {wire::KIND_DELIVERY, ordering::Binding::kNever},

@@ -17,10 +17,8 @@ constexpr PageKey kClientsPage = 0;  // what is kept per client
 constexpr PageKey kSessionPages = 1024;
 constexpr PageKey kPieceStride = 2048;  // from the key of one piece of a page to that of the next
 
-// Results above the first size are forgotten before those above the second, which all may keep.
+// Results above this size are forgotten first.
 constexpr std::size_t kLargeResultBytes = 64 << 10;
-constexpr std::size_t kSmallResultBytes =
-    limits::kMaxClientResultBytes / limits::kMaxSessionsPerClient;
 
 PageKey page_of(const Bytes& client, std::uint64_t session) {
   const std::uint64_t spread = client.size() < 8 ? 0 : read_u64(client, 0);
@@ -29,24 +27,25 @@ PageKey page_of(const Bytes& client, std::uint64_t session) {
 
 }  // namespace
 
-void ClientTable::Client::count(const Session& session) {
-  result_bytes += session.result.size();
-  if (!session.result.empty()) bytes_by_owner[session.owner] += session.result.size();
+void ClientTable::Client::count_result(std::uint64_t id) {
+  const Session& session = sessions.at(id);
+  (session.awaited_until == 0 ? result_bytes : awaited_bytes) += session.result.size();
+  if (session.awaited_until == 0) return;
+  Awaited& own = awaited[session.owner];
+  own.sessions.emplace(session.sequence, id);
+  own.bytes += session.result.size();
 }
 
-void ClientTable::Client::drop_result(Session& session) {
-  if (session.result.empty()) return;
-  result_bytes -= session.result.size();
-  const auto own = bytes_by_owner.find(session.owner);
-  own->second -= session.result.size();
-  if (own->second == 0) bytes_by_owner.erase(own);
+void ClientTable::Client::drop_result(std::uint64_t id) {
+  Session& session = sessions.at(id);
+  (session.awaited_until == 0 ? result_bytes : awaited_bytes) -= session.result.size();
+  if (std::exchange(session.awaited_until, 0) != 0) {
+    Awaited& own = awaited.at(session.owner);
+    own.sessions.erase({session.sequence, id});
+    own.bytes -= session.result.size();
+    if (own.sessions.empty()) awaited.erase(session.owner);
+  }
   Bytes().swap(session.result);  // A short one would inherit its memory.
-}
-
-std::size_t ClientTable::Client::bytes_of(const std::optional<Bytes>& owner) const {
-  if (!owner) return result_bytes;
-  const auto own = bytes_by_owner.find(*owner);
-  return own == bytes_by_owner.end() ? 0 : own->second;
 }
 
 ClientTable::Verdict ClientTable::judge(const site::UpdateKey& key) const {
@@ -62,7 +61,7 @@ ClientTable::Verdict ClientTable::judge(const site::UpdateKey& key) const {
 }
 
 void ClientTable::record(const site::UpdateKey& key, Sequence sequence, std::optional<Bytes> result,
-                         BytesView owner) {
+                         BytesView owner, UnixMs awaited_until) {
   STEWARD_CHECK(judge(key) == Verdict::kExecute);
   Client& client = clients_[key.client];
   if (!client.sessions.contains(key.session)) {
@@ -73,20 +72,53 @@ void ClientTable::record(const site::UpdateKey& key, Sequence sequence, std::opt
     pages_[page_of(key.client, key.session)].insert({key.client, key.session});
   }
   Session& session = client.sessions[key.session];
-  client.drop_result(session);
+  client.drop_result(key.session);
   const bool is_gone = !result;
   session = {key.timestamp, sequence, std::move(result).value_or(Bytes()), Bytes(owner), is_gone};
-  client.count(session);
-  const std::size_t most =
-      separates_owners_ ? limits::kMaxKeyResultBytes : limits::kMaxClientResultBytes;
-  if (!owner.empty() && client.result_bytes > limits::kMaxClientResultBytes) {
-    if (separates_owners_) forget_results(key.client, Bytes(owner), limits::kMaxClientResultBytes);
-    forget_results(key.client, std::nullopt, most);
+  const bool is_large = session.result.size() > limits::kSmallResultBytes;
+  if (is_large && client.awaited_bytes <= limits_.awaited_bytes) {
+    session.awaited_until = awaited_until;
   }
-  while (client.result_bytes > most && client.sessions.size() > 1) {
+  client.count_result(key.session);
+  if (!owner.empty()) forget_results(key.client, client);
+  while (client.result_bytes > limits::kMaxClientResultBytes && client.sessions.size() > 1) {
     expire_oldest(key.client, client, key.session);
   }
   touch(key.client, key.session);
+}
+
+void ClientTable::acknowledge(const site::UpdateKey& key, BytesView owner, Sequence last) {
+  const auto found = clients_.find(key.client);
+  if (found == clients_.end() || found->second.awaited.empty()) return;
+  Client& client = found->second;
+  if (client.sessions.contains(key.session)) forget_result(key.client, client, key.session);
+  for (auto own = client.awaited.find(owner); own != client.awaited.end();
+       own = client.awaited.find(owner)) {
+    const auto [sequence, id] = *own->second.sessions.begin();
+    if (sequence > last) return;
+    probe<"acknowledged result is forgotten">();
+    forget_result(key.client, client, id);
+  }
+}
+
+// The last third of the room is for processes that await little, so that those which are busy, or
+// have just ended, rarely hold up the others.
+bool ClientTable::make_room(const Bytes& name, BytesView owner, UnixMs now) {
+  const std::size_t shared_bytes = limits_.awaited_bytes / 3 * 2;
+  const auto found = clients_.find(name);
+  if (found == clients_.end() || found->second.awaited_bytes <= shared_bytes) return true;
+  Client& client = found->second;
+  std::vector<std::uint64_t> outdated;
+  for (const auto& [process, awaited] : client.awaited) {
+    for (const auto& [sequence, id] : awaited.sessions) {
+      if (client.sessions.at(id).awaited_until >= now) break;
+      outdated.push_back(id);
+    }
+  }
+  for (const std::uint64_t id : outdated) forget_result(name, client, id);
+  const auto own = client.awaited.find(owner);
+  const bool awaits_much = own != client.awaited.end() && own->second.bytes > shared_bytes / 16;
+  return client.awaited_bytes <= (awaits_much ? shared_bytes : limits_.awaited_bytes);
 }
 
 bool ClientTable::taken(const site::UpdateKey& key, BytesView owner) const {
@@ -94,25 +126,26 @@ bool ClientTable::taken(const site::UpdateKey& key, BytesView owner) const {
   return session != nullptr && !session->owner.empty() && session->owner != owner;
 }
 
-void ClientTable::forget_results(const Bytes& name, const std::optional<Bytes>& owner,
-                                 std::size_t most) {
-  Client& client = clients_.at(name);
-  for (const std::size_t above : {kLargeResultBytes, kSmallResultBytes}) {
-    if (client.bytes_of(owner) <= most) return;
+void ClientTable::forget_results(const Bytes& name, Client& client) {
+  for (const std::size_t above : {kLargeResultBytes, limits::kSmallResultBytes}) {
+    if (client.result_bytes <= limits::kMaxClientResultBytes) return;
     std::vector<std::pair<Sequence, std::uint64_t>> by_age;
     for (const auto& [id, session] : client.sessions) {
-      const bool is_concerned = !owner || session.owner == *owner;
-      if (is_concerned && session.result.size() > above) by_age.emplace_back(session.sequence, id);
+      if (session.awaited_until != 0 || session.result.size() <= above) continue;
+      by_age.emplace_back(session.sequence, id);
     }
     std::sort(by_age.begin(), by_age.end());
     for (const auto& [sequence, id] : by_age) {
-      if (client.bytes_of(owner) <= most) return;
-      Session& session = client.sessions.at(id);
-      client.drop_result(session);
-      session.result_gone = true;
-      touch(name, id);
+      if (client.result_bytes <= limits::kMaxClientResultBytes) return;
+      forget_result(name, client, id);
     }
   }
+}
+
+void ClientTable::forget_result(const Bytes& name, Client& client, std::uint64_t id) {
+  client.drop_result(id);
+  client.sessions.at(id).result_gone = true;
+  touch(name, id);
 }
 
 void ClientTable::expire_oldest(const Bytes& name, Client& client, std::uint64_t kept) {
@@ -130,7 +163,7 @@ void ClientTable::expire_oldest(const Bytes& name, Client& client, std::uint64_t
     client.others_executed_by = std::max(client.others_executed_by, forgotten->second.sequence);
     client.expired.erase(forgotten);
   }
-  client.drop_result(oldest->second);
+  client.drop_result(oldest->first);
   touch(name, oldest->first);
   dirty_.insert(kClientsPage);
   pages_[page_of(name, oldest->first)].erase({name, oldest->first});
@@ -179,8 +212,8 @@ void ClientTable::bound_pages() {
 
 void ClientTable::drop_results() {
   for (auto& [name, client] : clients_) {
-    client.result_bytes = 0;
-    client.bytes_by_owner.clear();
+    client.result_bytes = client.awaited_bytes = 0;
+    client.awaited.clear();
     for (auto& [id, session] : client.sessions) {
       session = {session.timestamp, session.sequence, {}, std::move(session.owner), false};
     }
@@ -207,6 +240,7 @@ Bytes ClientTable::encode(PageKey key) {
     entry->set_result(state.result);
     entry->set_origin(state.owner);
     entry->set_result_gone(state.result_gone);
+    entry->set_awaited_until_ms(state.awaited_until);
   }
   return page.SerializeAsString();
 }
@@ -239,10 +273,10 @@ bool ClientTable::decode(PageKey key, const Bytes& content, Sequence sequence) {
     if (page_of(entry.client(), entry.session()) != key) return false;
     pages_[key].insert({entry.client(), entry.session()});
     Client& client = clients_[entry.client()];
-    Session& session = client.sessions[entry.session()];
-    session = {entry.timestamp(), entry.sequence(), entry.result(), entry.origin(),
-               entry.result_gone()};
-    client.count(session);
+    client.sessions[entry.session()] = {entry.timestamp(),   entry.sequence(),
+                                        entry.result(),      entry.origin(),
+                                        entry.result_gone(), entry.awaited_until_ms()};
+    client.count_result(entry.session());
   }
   return true;
 }

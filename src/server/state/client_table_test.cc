@@ -26,27 +26,57 @@ void update_pages(PlainPages& pages, const PageChanges& changes) {
   }
 }
 
-TEST(ClientTable, AProcessEvictsOnlyItsOwnResultsWhileTheKeyHasRoom) {
-  ClientTable table;
-  table.separate_owners();
-  const Bytes large(1 << 20, 'x');
-  std::uint64_t session = 1;
-  table.record(key(session, 1), session, large, "quiet");
-  const auto flood = [&](const Bytes& owner) {
-    for (int i = 0; i < 20; ++i) {
-      ++session;
-      table.record(key(session, 1), session, large, owner);
+class AwaitedResults : public ::testing::Test {
+ protected:
+  static constexpr UnixMs kUntil = 60'000;
+
+  // It writes as long as servers would let that process, and returns how often.
+  int fill(const Bytes& owner) {
+    int writes = 0;
+    for (; table_.make_room("alice", owner, 0); ++writes) {
+      ++session_;
+      table_.record(key(session_, 1), session_, large_, owner, kUntil);
     }
-  };
-  for (const char* owner : {"first", "second", "third"}) flood(owner);
-  EXPECT_EQ(table.find("alice", 1)->result, large);
-  EXPECT_TRUE(table.find("alice", 2)->result_gone);
+    return writes;
+  }
+  bool is_kept(std::uint64_t session) const { return !table_.find("alice", session)->result_gone; }
+
+  const Bytes large_ = Bytes(1 << 20, 'x');
+  ClientTable table_;
+  std::uint64_t session_ = 0;
+};
+
+TEST_F(AwaitedResults, PostponeWritesAndAreNeverEvictedAlsoAfterARestart) {
+  EXPECT_EQ(fill("busy"), 17);
+  for (int process = 0; process < 4; ++process) EXPECT_EQ(fill(std::to_string(process)), 2);
   PlainPages pages;
-  update_pages(pages, table.collect());
-  ASSERT_TRUE(table.load(pages, session));
-  flood("fourth");
-  EXPECT_TRUE(table.find("alice", 1)->result_gone) << "the key's room is bounded";
-  EXPECT_FALSE(table.find("alice", 21)->result_gone);
+  update_pages(pages, table_.collect());
+  ASSERT_TRUE(table_.load(pages, session_));
+  EXPECT_EQ(fill("last"), 0);
+  // A write without a window cannot be postponed, so its result is like one of an old log.
+  for (std::uint64_t id = 100; id < 120; ++id) table_.record(key(id, 1), id, large_, "old", kUntil);
+  EXPECT_FALSE(is_kept(100));
+  for (std::uint64_t id = 1; id <= session_; ++id) EXPECT_TRUE(is_kept(id));
+}
+
+TEST_F(AwaitedResults, OnlyTheirOwnProcessAcknowledgesThem) {
+  fill("busy");
+  table_.acknowledge(key(99, 1), "other", 17);
+  EXPECT_EQ(fill("busy"), 0);
+  table_.acknowledge(key(9, 2), "busy", 2);
+  EXPECT_FALSE(is_kept(2) || is_kept(9));
+  EXPECT_TRUE(is_kept(3));
+  EXPECT_EQ(fill("busy"), 3);
+}
+
+TEST_F(AwaitedResults, AreForgottenAfterTheirTimeOnlyIfRoomIsNeeded) {
+  table_.record(key(++session_, 1), 1, large_, "cut off", 1);
+  EXPECT_TRUE(table_.make_room("alice", "busy", kUntil));
+  fill("busy");
+  EXPECT_TRUE(is_kept(1));
+  EXPECT_TRUE(table_.make_room("alice", "busy", kUntil));
+  EXPECT_FALSE(is_kept(1));
+  EXPECT_TRUE(is_kept(2));
 }
 
 TEST(ClientTable, LargeResultsCostNeitherSessionsNorSmallerResults) {

@@ -1,5 +1,6 @@
 #include "server/state/execution.h"
 
+#include <algorithm>
 #include <string>
 
 #include "common/check.h"
@@ -7,6 +8,12 @@
 #include "wire/write_window.h"
 
 namespace steward::state {
+namespace {
+
+// Most requests have failed by then (connect::kRequestDeadline).
+constexpr UnixMs kResultIsAwaitedMs = 60'000;
+
+}  // namespace
 
 Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
                      std::shared_ptr<const crypto::KeyDirectory> keys,
@@ -47,16 +54,21 @@ void Execution::execute_update(BytesView item) {
   // first reply asks again.
   if (decision->verdict != Sessions::Verdict::kExecute) return;
   new_bytes_.add(item.size());
-  Bytes result = apply(update, decision->signed_update.update());
+  if (rules().has(Feature::kAwaitedResults)) sessions_.acknowledge(*decision);
+  Bytes result = apply(*decision);
   if (makes_replies_) replies_.push_back(sessions_.first_reply(*decision, result));
   if (update.is_read() && rules().has(Feature::kUnstoredReads)) {
     probe<"result of an ordered read is not kept">();
     return sessions_.record_read(*decision);
   }
-  sessions_.record(*decision, std::move(result));
+  const bool is_awaited =
+      rules().has(Feature::kAwaitedResults) && kind_of(update) == UpdateKind::kForService;
+  sessions_.record(*decision, std::move(result),
+                   is_awaited ? clock_.now() + kResultIsAwaitedMs : 0);
 }
 
-Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
+Bytes Execution::apply(const Sessions::Decision& decision) {
+  const wire::Update& update = decision.update;
   if (keys_ != nullptr && is_clock_report(update, *keys_, rules())) {
     progress_.count_update();
     clock_.report(update.client(), update.clock_ms());
@@ -66,7 +78,7 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   const UpdateKind kind = kind_of(update);
   if (kind == UpdateKind::kRestoreStep) return restore(update);
   if (!rules().has(Feature::kRestoreIntoEmptyStore)) restore_.abandon();
-  if (kind == UpdateKind::kForService) return apply_in_window(update, signed_part);
+  if (kind == UpdateKind::kForService) return apply_in_window(decision);
   if (is_restoring()) probe<"restore outlasts a step of a change">();
   const std::uint64_t before = updates_of_clients(progress_, clock_);
   Bytes result = kind == UpdateKind::kRaise ? raise(update) : reconfigure(update);
@@ -74,7 +86,9 @@ Bytes Execution::apply(const wire::Update& update, BytesView signed_part) {
   return result;
 }
 
-Bytes Execution::apply_in_window(const wire::Update& update, BytesView signed_part) {
+Bytes Execution::apply_in_window(const Sessions::Decision& decision) {
+  const wire::Update& update = decision.update;
+  const BytesView signed_part = decision.signed_update.update();
   if (update.is_barrier() && rules().has(Feature::kReadBarriers)) {
     probe<"barrier ordered">();
     clock_.start_ticking();
@@ -86,12 +100,17 @@ Bytes Execution::apply_in_window(const wire::Update& update, BytesView signed_pa
   }
   clock_.start_ticking();
   const UnixMs now = clock_.now();
-  if (wire::WriteWindow{update.stamp_ms(), update.margin_ms()}.contains(now)) {
+  // Stamps go on while wrong clocks hold agreed time still, so no write is postponed for good.
+  const UnixMs latest = std::max(now, update.stamp_ms());
+  if (!wire::WriteWindow{update.stamp_ms(), update.margin_ms()}.contains(now)) {
+    now > update.stamp_ms() ? probe<"late write refused">() : probe<"early write refused">();
+  } else if (!sessions_.make_room(decision, latest)) {
+    probe<"write is postponed for lack of room for its result">();
+  } else {
     return wire::timed_result(now, serve(update, signed_part));
   }
-  now > update.stamp_ms() ? probe<"late write refused">() : probe<"early write refused">();
   pass_over();
-  return wire::timed_result(now, {});
+  return wire::timed_result(now, std::nullopt);
 }
 
 Bytes Execution::serve(const wire::Update& update, BytesView signed_part) {

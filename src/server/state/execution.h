@@ -77,8 +77,8 @@ class Execution : public site::Application, public step::OrderState {
 
  private:
   void execute_update(BytesView item);
-  Bytes apply(const wire::Update& update, BytesView signed_part);
-  Bytes apply_in_window(const wire::Update& update, BytesView signed_part);
+  Bytes apply(const Sessions::Decision& decision);
+  Bytes apply_in_window(const Sessions::Decision& decision);
   Bytes serve(const wire::Update& update, BytesView signed_part);
   void pass_over();
   UpdateKind kind_of(const wire::Update& update) const;

@@ -64,13 +64,51 @@ TEST_F(ExecutionTest, ARefusedWriteAndABarrierUseTheirTimestampsButNotTheService
   write.set_margin_ms(3000);
   write.set_stamp_ms(3001);
   EXPECT_FALSE(execution_.clock().ticks());
-  EXPECT_EQ(order(1), wire::timed_result(0, ""));
+  EXPECT_EQ(order(1), wire::timed_result(0, std::nullopt));
   EXPECT_TRUE(execution_.clock().ticks());
   write.set_stamp_ms(3000);
   EXPECT_EQ(order(2), wire::timed_result(0, "x1"));
   write.set_is_barrier(true);
   EXPECT_EQ(order(3), "");
   EXPECT_EQ(execution_.service().read("", "x"), "x1");
+}
+
+// Agreed time stands still while the leader withholds the clock reports.
+TEST_F(ExecutionTest, ALeaderCannotPutAnAbandonedWriteBehindAMuchLaterOne) {
+  wire::Update write;
+  write.set_client(keys_.client->public_key());
+  write.set_timestamp(1);
+  write.set_margin_ms(3000);
+  for (const auto& [payload, stamp] : {std::pair{"a revoked", 6001U}, {"a allowed", 0U}}) {
+    write.set_session(write.session() + 1);
+    write.set_payload(payload);
+    write.set_stamp_ms(stamp);
+    wire::SignedUpdate outer;
+    outer.set_update(write.SerializeAsString());
+    execute({outer.SerializeAsString()});
+  }
+  EXPECT_EQ(execution_.take_replies().at(0).result(), wire::timed_result(0, std::nullopt));
+  EXPECT_EQ(execution_.service().read("", "a"), "a allowed") << "the revocation is signed again";
+}
+
+TEST_F(ExecutionTest, AWriteWithoutRoomForItsResultWaitsAMinuteEvenIfAgreedTimeIsStuck) {
+  wire::Update write;
+  write.set_client(keys_.client->public_key());
+  write.set_timestamp(1);
+  write.set_payload(Bytes(6 << 20, 'x'));  // The result of each write is the whole page.
+  write.set_margin_ms(100'000);
+  const auto is_executed = [&](UnixMs stamp) {
+    write.set_session(write.session() + 1);
+    write.set_stamp_ms(stamp);
+    wire::SignedUpdate outer;
+    outer.set_update(write.SerializeAsString());
+    execute({outer.SerializeAsString()});
+    write.set_payload("x");
+    return execution_.take_replies().at(0).result() != wire::timed_result(0, std::nullopt);
+  };
+  EXPECT_TRUE(is_executed(0) && is_executed(0) && is_executed(0));
+  EXPECT_FALSE(is_executed(60'000));
+  EXPECT_TRUE(is_executed(60'001));
 }
 
 TEST_F(ExecutionTest, AReplayMakesNoRepliesButKeepsTheResults) {
@@ -217,8 +255,8 @@ TEST_F(Origins, OwnTheirSessionsFromRules3On) {
   EXPECT_EQ(told(a_, 6, 1), wire::OUTCOME_SESSION_TAKEN);
 }
 
-TEST_F(Origins, AreToldAResultThatIsNotKept) {
-  run(order(*keys_.client, 1));
+TEST_F(Origins, AreToldAResultThatIsNotKeptUnderVersion9) {
+  run(order(*keys_.client, 1, 9));
   const Bytes large(limits::kMaxResultBytes, 'x');
   for (const Bytes& origin : {a_, Bytes()}) run(origin, 10 + origin.size(), 1, "z");
   EXPECT_EQ(run(a_, 5, 1, large).at(0).result().size(), large.size());

@@ -31,6 +31,7 @@ void ForkWatch::start() {
 }
 
 void ForkWatch::on_checkpoint(Sequence sequence, const crypto::Digest& digest) {
+  newest_ = {sequence, digest.str()};
   // Trusted nodes compare the digests for their executors.
   const ServerId self = box_.self();
   if (config_.sites.size() == 1 || config_.sites[self.site].is_executor(self.server)) return;
@@ -171,6 +172,8 @@ wire::ForkStatus ForkWatch::alarm() const {
 }
 
 void ForkWatch::add_status(wire::StatusReply& reply) const {
+  reply.set_checkpoint_sequence(newest_.sequence);
+  reply.set_checkpoint_digest(newest_.digest);
   if (!differences_.empty()) *reply.mutable_fork() = stopped_.value_or(alarm());
 }
 

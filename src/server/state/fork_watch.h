@@ -53,6 +53,7 @@ class ForkWatch {
   const ClusterConfig& config_;
   step::Outbox& box_;
   std::map<Sequence, Bytes> own_;
+  Checkpoint newest_;                         // It is kept even if no site is asked about it.
   std::map<ServerId, Checkpoint> answers_;    // the last of each
   std::map<SiteId, Checkpoint> differences_;  // each by the word of a correct server of that site
   std::set<ServerId> answered_;               // without a difference, since the newest checkpoint

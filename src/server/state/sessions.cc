@@ -32,8 +32,9 @@ std::optional<Sessions::Decision> Sessions::decide(BytesView item, bool has_owne
   return decision;
 }
 
-void Sessions::record(const Decision& decision, Bytes result) {
-  table_.record(decision.key, progress_.position(), std::move(result), decision.owner);
+void Sessions::record(const Decision& decision, Bytes result, UnixMs awaited_until) {
+  table_.record(decision.key, progress_.position(), std::move(result), decision.owner,
+                awaited_until);
 }
 
 void Sessions::record_read(const Decision& decision) {
@@ -97,7 +98,6 @@ std::optional<wire::Reply> Sessions::refusal(const site::UpdateKey& key, BytesVi
 
 void Sessions::set_rules(Rules rules) {
   if (rules.has(Feature::kBoundedTablePages)) table_.bound_pages();
-  if (rules.has(Feature::kResultsOfProcesses)) table_.separate_owners();
 }
 
 }  // namespace steward::state

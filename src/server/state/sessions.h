@@ -36,9 +36,16 @@ class Sessions {
   // applies.
   std::optional<Decision> decide(BytesView item, bool has_owners) const;
   // It records the result of an update whose verdict was kExecute, at the current position.
-  void record(const Decision& decision, Bytes result);
+  void record(const Decision& decision, Bytes result, UnixMs awaited_until = 0);
   // It does the same for a read, whose result would only displace those of writes.
   void record_read(const Decision& decision);
+  // These two are as in ClientTable, for the process that has sent this update.
+  void acknowledge(const Decision& decision) {
+    table_.acknowledge(decision.key, decision.owner, decision.update.acknowledged());
+  }
+  bool make_room(const Decision& decision, UnixMs now) {
+    return table_.make_room(decision.key.client, decision.owner, now);
+  }
 
   // These two are as in step::OrderState.
   bool settled(const site::UpdateKey& key) const;

@@ -52,7 +52,7 @@ void Corruption::distrust_site(SiteId site) {
   env_.checker.sites().distrust(site);
   env_.checker.of_epoch(cluster_.chain().current().number).sites().distrust(site);
   byzantine_sites_.insert(site);
-  if (deceives_clients(site)) clients_.clients(site).are_deceived();
+  if (deceives_clients(site)) clients_.deceive(site);
   const bool is_tolerated =
       env_.config.wide == WideProtocol::kPbft && byzantine_sites_.size() <= env_.config.site_faults;
   STEWARD_CHECK(is_tolerated || beyond_ > 0);
@@ -100,7 +100,7 @@ std::vector<std::string> Corruption::corrupt_sites_at_random(bool first_site) {
     strategies.push_back(draw_site_strategy(seal_of(site), env_.config, random_));
     draw_timing_strategies(insight_into(cluster_, env_.events), env_.config, true,
                            apart_for_timing(random_), strategies);
-    if (env_.config.cross_site_answers) {
+    if (env_.config.cross_site_answers || clients_.has_moving_gateways()) {
       if (clients_.has_followers()) strategies.push_back(mislead_followers());
       strategies.push_back(deceive_clients(static_cast<Deceit>(random_.below(4))));
     }

@@ -22,10 +22,10 @@ ViolationObserver violation_observer = nullptr;
 void observe_violations(ViolationObserver observer) { violation_observer = observer; }
 
 Checker::Checker(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain,
-                 std::unique_ptr<StateMachine> reference, std::size_t most_sessions)
+                 std::unique_ptr<StateMachine> reference, const state::ClientTable::Limits& table)
     : keys_(std::move(keys)),
       domain_(std::move(domain)),
-      reference_(std::in_place, keys_, std::move(reference), most_sessions) {}
+      reference_(std::in_place, keys_, std::move(reference), table) {}
 
 Checker::Checker(Checker& first, std::shared_ptr<const crypto::KeyDirectory> keys,
                  wire::Domain domain)
@@ -217,7 +217,11 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
     const ServerId accused{server.site, evidence.server()};
     const bool guilty =
         evidence.has_site() ? sites_.distrusts(evidence.site()) : distrusts(accused);
-    if (guilty) continue;
+    // The leader of a site that has gone back really has proposed twice for one place.
+    const bool has_forked = !evidence.has_site() && spoken_[accused].is_copy &&
+                            evidence.offence() == wire::OFFENCE_TWO_PROPOSALS &&
+                            !exemptions::own_order_is_checked(gone_back_.contains(server.site));
+    if (guilty || has_forked) continue;
     violation("no slander: server " + to_string(server) + " says that " +
               (evidence.has_site() ? "site " + std::to_string(evidence.site())
                                    : "server " + to_string(accused)) +

@@ -47,8 +47,7 @@ class Checker {
  public:
   // `reference` is a fresh state machine of the kind that the servers run.
   Checker(std::shared_ptr<const crypto::KeyDirectory> keys, wire::Domain domain,
-          std::unique_ptr<StateMachine> reference,
-          std::size_t most_sessions = limits::kMaxSessionsPerClient);
+          std::unique_ptr<StateMachine> reference, const state::ClientTable::Limits& table = {});
 
   // Votes, views and links begin anew in each epoch, so each has a checker of its own, to which its
   // servers report. The first one keeps the history and the violations, and passes on what it is
@@ -122,7 +121,7 @@ class Checker {
   Sequence agreed() const { return agreed_; }  // highest sequence that any server has executed
   Rules rules() const { return reference_->rules(); }  // after that sequence
   bool has_deadlines() const { return reference_->has_deadlines(); }
-  bool time_ticks() const { return reference_->ticks(); }
+  UnixMs agreed_time() const { return reference_->agreed_time(); }
   std::uint64_t clock_reports() const { return clock_reports_; }
   std::uint64_t updates_executed() const { return updates_; }
   std::uint64_t digests_compared() const { return digests_compared_; }

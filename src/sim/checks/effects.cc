@@ -17,9 +17,6 @@ constexpr std::uint64_t kMostCopies = 8;
 // What a site orders besides updates: in each batch for each site, and for its view changes.
 constexpr std::uint64_t kBytesForEachBatch = 4 << 10;
 constexpr std::uint64_t kBytesForViews = 4 << 20;
-// Every session of a key can keep a result of this size.
-constexpr std::size_t kShortResultBytes =
-    limits::kMaxClientResultBytes / limits::kMaxSessionsPerClient;
 
 template <class Message>
 bool has_route(const Bytes& encoded) {
@@ -90,7 +87,7 @@ void Effects::executed(ServerId server, const step::Executed& batch) {
 
 Effects::Duty Effects::duty_for(const wire::Reply& reply) const {
   if (!reply.is_read())
-    return reply.result().size() <= kShortResultBytes ? Duty::kKeep : Duty::kNone;
+    return reply.result().size() <= limits::kSmallResultBytes ? Duty::kKeep : Duty::kNone;
   const bool is_unstored = forgets_reads_after_ && reply.sequence() > *forgets_reads_after_;
   return is_unstored ? Duty::kForget : Duty::kNone;
 }

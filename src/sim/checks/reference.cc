@@ -13,6 +13,7 @@
 #include "wire/pack.h"
 #include "wire/restore.pb.h"
 #include "wire/sessions.h"
+#include "wire/write_window.h"
 
 namespace steward::sim {
 namespace {
@@ -42,8 +43,9 @@ bool is_ready(const wire::AllReady& ready, const Bytes& pending) {
 }  // namespace
 
 Reference::Reference(std::shared_ptr<const crypto::KeyDirectory> keys,
-                     std::unique_ptr<StateMachine> service, std::size_t most_sessions)
-    : keys_(std::move(keys)), service_(std::move(service)), most_sessions_(most_sessions) {
+                     std::unique_ptr<StateMachine> service,
+                     const state::ClientTable::Limits& limits)
+    : keys_(std::move(keys)), service_(std::move(service)), limits_(limits) {
   set_rules(Rules(keys_->rules));
 }
 
@@ -106,7 +108,8 @@ bool Reference::has_deadlines() const { return built_in_of(*service_).has_deadli
 // service hears only the latest, because a step in between would shift the sweeps of followers.
 void Reference::report_clock(Sequence sequence, const wire::Update& report,
                              const ClusterConfig& config, const crypto::KeyDirectory& keys) {
-  if (!admit(sequence, report)) return;
+  if (!is_next_of_session(report)) return;
+  record(sequence, report);
   if (const Rules named(report.raise_rules()); !rules_.includes(named)) return raise(named);
   clocks_[report.client()] = report.clock_ms();
   UnixMs agreed = 0;
@@ -135,25 +138,68 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
 bool Reference::misses_service(const wire::Update& update) {
   const bool is_barrier = update.is_barrier() && rules_.has(Feature::kReadBarriers);
   const bool has_window = update.margin_ms() > 0 && rules_.has(Feature::kWriteWindows);
-  ticks_ = ticks_ || is_barrier || has_window;
-  return is_barrier || (has_window && (agreed_ > update.stamp_ms() + update.margin_ms() ||
-                                       agreed_ + update.margin_ms() < update.stamp_ms()));
+  if (is_barrier || !has_window) return is_barrier;
+  return agreed_ > update.stamp_ms() + update.margin_ms() ||
+         agreed_ + update.margin_ms() < update.stamp_ms() || !has_room_for_result(update);
 }
 
-bool Reference::admit(Sequence sequence, const wire::Update& update) {
-  Client& client = clients_[update.client()];
+std::size_t Reference::Client::awaited_bytes(const std::optional<Bytes>& origin) const {
+  std::size_t bytes = 0;
+  for (const auto& [id, session] : sessions) {
+    if (!origin || session.origin == *origin) bytes += session.awaited_bytes;
+  }
+  return bytes;
+}
+
+bool Reference::has_room_for_result(const wire::Update& update) {
+  Client& client = clients_.at(update.client());
+  if (3 * client.awaited_bytes() <= 2 * limits_.awaited_bytes) return true;
+  for (auto& [id, session] : client.sessions) {
+    if (std::max(agreed_, update.stamp_ms()) > session.executed_at + 60'000) {
+      session.awaited_bytes = 0;
+    }
+  }
+  const std::size_t thirds =
+      24 * client.awaited_bytes(update.origin()) > limits_.awaited_bytes ? 2 : 3;
+  return 3 * client.awaited_bytes() <= thirds * limits_.awaited_bytes;
+}
+
+void Reference::await_result(const wire::Update& update, const Bytes& result) {
+  Client& client = clients_.at(update.client());
+  const std::size_t bytes =
+      result.size() + (update.margin_ms() > 0 ? wire::TimedResult::kHeaderBytes : 0);
+  if (!rules_.has(Feature::kAwaitedResults) || update.is_read() ||
+      bytes <= limits::kSmallResultBytes || client.awaited_bytes() > limits_.awaited_bytes) {
+    return;
+  }
+  client.sessions.at(update.session()).awaited_bytes = bytes;
+}
+
+void Reference::forget_acknowledged(const wire::Update& update) {
+  for (auto& [id, session] : clients_.at(update.client()).sessions) {
+    const bool is_acknowledged =
+        id == update.session() || session.sequence <= update.acknowledged();
+    if (is_acknowledged && session.origin == update.origin()) session.awaited_bytes = 0;
+  }
+}
+
+bool Reference::is_next_of_session(const wire::Update& update) {
+  const Client& client = clients_[update.client()];
   const auto known = client.sessions.find(update.session());
   const bool is_new = known == client.sessions.end();
   if (is_new && update.session() <= client.expired_up_to) return false;
-  if (update.timestamp() != (is_new ? 0 : known->second.timestamp) + 1) return false;
-  if (is_new && client.sessions.size() == most_sessions_) {
+  return update.timestamp() == (is_new ? 0 : known->second.timestamp) + 1;
+}
+
+void Reference::record(Sequence sequence, const wire::Update& update) {
+  Client& client = clients_.at(update.client());
+  if (!client.sessions.contains(update.session()) && client.sessions.size() == limits_.sessions) {
     const auto oldest = std::ranges::min_element(
         client.sessions, {}, [](const auto& entry) { return entry.second.sequence; });
     client.expired_up_to = std::max(client.expired_up_to, oldest->first);
     client.sessions.erase(oldest);
   }
-  client.sessions[update.session()] = {update.timestamp(), sequence};
-  return true;
+  client.sessions[update.session()] = {update.timestamp(), sequence, update.origin(), 0, agreed_};
 }
 
 bool Reference::takes_restore() const {
@@ -264,15 +310,19 @@ void Reference::raise(Rules rules) {
 
 std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& update,
                                         BytesView encoded, bool is_read_only) {
-  if (!admit(sequence, update)) return std::nullopt;
+  if (!is_next_of_session(update)) return std::nullopt;
+  forget_acknowledged(update);
+  const bool is_passed_over = misses_service(update);
+  record(sequence, update);
   if (update.restores() && keys_->is_operator(update.client())) {
     take_restore_step(update);
     return std::nullopt;
   }
-  if (misses_service(update)) return std::nullopt;
+  if (is_passed_over) return std::nullopt;
   is_new_ = false;
   if (!rules_.has(Feature::kRestoreIntoEmptyStore)) restore_id_.clear();
   std::optional<Bytes> result = execute_other(update, encoded, is_read_only);
+  if (result) await_result(update, *result);
   if (!restore_id_.empty() && !takes_restore()) restore_id_.clear();
   return result;
 }

@@ -12,6 +12,7 @@
 #include "common/features.h"
 #include "common/ids.h"
 #include "crypto/key_directory.h"
+#include "server/state/client_table.h"
 #include "steward/cluster_config.h"
 #include "steward/state_machine.h"
 #include "wire/client.pb.h"
@@ -23,9 +24,9 @@ class NaiveStore;
 
 class Reference {
  public:
-  // `service` is fresh, and of the kind that the servers run. A client keeps `most_sessions`.
+  // `service` is fresh, and of the kind that the servers run.
   Reference(std::shared_ptr<const crypto::KeyDirectory> keys, std::unique_ptr<StateMachine> service,
-            std::size_t most_sessions);
+            const state::ClientTable::Limits& limits);
 
   void begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys);
   // The epoch with this number, which is about to begin, keeps the Accountability Graph or not.
@@ -36,7 +37,7 @@ class Reference {
   void begin_batch();
   void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session, is
-  // a barrier, misses its window, or is a step of a restore or of a change of the configuration.
+  // a barrier, is refused, or is a step of a restore or of a change of the configuration.
   // Simulated read-only clients only try to write, so their updates have no effect and an empty
   // result.
   std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded,
@@ -46,7 +47,7 @@ class Reference {
   void report_clock(Sequence sequence, const wire::Update& report, const ClusterConfig& config,
                     const crypto::KeyDirectory& keys);
   bool has_deadlines() const;
-  bool ticks() const { return ticks_; }  // Servers never stop reporting their clocks then.
+  UnixMs agreed_time() const { return agreed_; }
 
   // A complete restore gives the state of a new service that has executed these updates.
   void expect_restore(std::vector<wire::Update> history, NewStateMachine new_service) {
@@ -60,16 +61,26 @@ class Reference {
   struct Session {
     std::uint64_t timestamp = 0;
     Sequence sequence = 0;
+    Bytes origin = {};
+    std::size_t awaited_bytes = 0;
+    UnixMs executed_at = 0;
   };
   struct Client {
     std::map<std::uint64_t, Session> sessions;
     std::uint64_t expired_up_to = 0;
+
+    // It counts those of one process, or of all.
+    std::size_t awaited_bytes(const std::optional<Bytes>& origin = {}) const;
   };
 
-  bool admit(Sequence sequence, const wire::Update& update);
+  bool is_next_of_session(const wire::Update& update);
+  void record(Sequence sequence, const wire::Update& update);
+  void forget_acknowledged(const wire::Update& update);
   std::optional<Bytes> execute_other(const wire::Update& update, BytesView encoded,
                                      bool is_read_only);
   bool misses_service(const wire::Update& update);
+  bool has_room_for_result(const wire::Update& update);
+  void await_result(const wire::Update& update, const Bytes& result);
   bool takes_restore() const;
   void take_restore_step(const wire::Update& update);
   void restore(bool takes_snapshots_rules);
@@ -82,12 +93,11 @@ class Reference {
   std::unique_ptr<StateMachine> service_;
   NaiveStore* model_ = nullptr;
   CollectionCheck* collections_ = nullptr;
-  const std::size_t most_sessions_;
+  const state::ClientTable::Limits limits_;
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;
   std::map<Bytes, UnixMs> clocks_;  // by server
   UnixMs agreed_ = 0;
-  bool ticks_ = false;
   std::vector<wire::Update> restored_;
   NewStateMachine new_service_;
   Bytes restore_id_;  // It is empty unless a restore is under way.

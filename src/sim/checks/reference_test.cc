@@ -24,7 +24,7 @@ TEST(Reference, AdvancesTimeInOneStepForEachReport) {
   keys->sites.emplace_back().servers = {"e", "f", "g", "h"};
   keys->sites.emplace_back().servers = {"i", "j", "k", "l"};
   std::vector<UnixMs> times;
-  Reference reference(keys, std::make_unique<TimeRecorder>(times), 1);
+  Reference reference(keys, std::make_unique<TimeRecorder>(times), {.sessions = 1});
   const std::map<Bytes, UnixMs> clocks = {{"a", 100}, {"b", 150}, {"e", 300}, {"f", 400}};
   for (const auto& [server, clock] : clocks) {
     wire::Update report;

@@ -1,6 +1,7 @@
 #include "sim/cluster/client_pool.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "common/probe.h"
@@ -33,18 +34,15 @@ ClientPool::ClientPool(const Environment& environment, Network& network, const C
       processes_(options.workload.processes),
       lease_users_(env_, Random(options.seed ^ kLeaseSeed), options.has_burst_of_deadlines),
       losses_(options.seed ^ kLostAnswersSeed) {
-  const bool has_gateways =
-      options.has_redis_writers || options.has_collection_users || options.has_message_users;
+  const bool has_gateways = options.has_redis_writers || options.has_collection_users ||
+                            options.has_message_users || options.patience_of_gateways;
   Workload workload = options.workload;
+  if (options.patience_of_gateways) workload.first_process = 0;
   if (has_gateways) workload.other_requests += GatewayPool::kRequestsOfSite;
   workload.other_requests += options.lease_users * LeaseUsers::kScriptsAtOnce;
   for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
-    clients_.push_back(std::make_unique<SiteClients>(
-        site, env_, workload,
-        [this, site](std::size_t process, const Bytes& to, const Frame& frame) {
-          carry_to_server(site, process, to, frame);
-        }));
-    for (std::uint32_t i = 0; i < options.lease_users; ++i) lease_users_.add(*clients_.back());
+    SiteClients& added = add_clients(site, workload);
+    for (std::uint32_t i = 0; i < options.lease_users; ++i) lease_users_.add(added);
   }
   Random bad(options.seed ^ kBadClientSeed);
   for (const auto& key : env_.keys.bad_clients) {
@@ -53,21 +51,42 @@ ClientPool::ClientPool(const Environment& environment, Network& network, const C
   if (has_gateways) add_gateways(options);
 }
 
+SiteClients& ClientPool::add_clients(SiteId site, const Workload& workload) {
+  const std::size_t group = clients_.size();
+  return *clients_.emplace_back(std::make_unique<SiteClients>(
+      site, env_, workload, std::bind_front(&ClientPool::carry_to_server, this, group),
+      std::bind_front(&ClientPool::reconnect, this, group)));
+}
+
 void ClientPool::add_gateways(const WorldOptions& options) {
+  const auto sites = static_cast<SiteId>(env_.config.sites.size());
   gateways_ = std::make_unique<GatewayPool>(env_, Random(options.seed ^ kGatewaySeed),
                                             options.has_redis_writers);
-  for (const auto& clients : clients_) gateways_->add(*clients);
+  for (SiteId site = 0; site < sites; ++site) {
+    if (!options.patience_of_gateways) {
+      gateways_->add(clients(site));
+      continue;
+    }
+    Workload workload{.users = 0,
+                      .as_gateway = true,
+                      .other_requests = GatewayPool::kRequestsOfSite,
+                      .has_windows = true,
+                      .first_process = processes_};
+    SiteClients& own = add_clients(site, workload);
+    workload.first_process = processes_ + 1;
+    gateways_->add_moving(own, add_clients(site, workload), *options.patience_of_gateways);
+  }
   if (options.has_collection_users) {
     collection_users_ = std::make_unique<CollectionUsers>(
         env_, Random(options.seed ^ kCollectionSeed), options.has_bursts_of_garbage);
-    for (SiteId site = 0; site < clients_.size(); ++site) {
+    for (SiteId site = 0; site < sites; ++site) {
       collection_users_->add(gateways_->at(site));
     }
   }
   if (!options.has_message_users) return;
   message_users_ = std::make_unique<MessageUsers>(env_, Random(options.seed ^ kMessageSeed),
                                                   options.has_tiny_log);
-  for (SiteId site = 0; site < clients_.size(); ++site) {
+  for (SiteId site = 0; site < sites; ++site) {
     message_users_->add(site, gateways_->at(site));
   }
 }
@@ -115,6 +134,12 @@ void ClientPool::stop() {
   for (const auto& client : bad_clients_) client->stop();
 }
 
+void ClientPool::deceive(SiteId site) {
+  for (const auto& clients : clients_) {
+    if (clients->beside(0).site == site) clients->are_deceived();
+  }
+}
+
 bool ClientPool::idle() const {
   if (gateways_ && !gateways_->is_idle()) return false;
   if (message_users_ && !message_users_->are_idle()) return false;
@@ -156,18 +181,19 @@ void ClientPool::heal() {
 
 bool ClientPool::strikes(std::uint32_t percent) { return losses_.chance(percent * 10'000); }
 
-void ClientPool::reconnect(SiteId site) {
+// Those clients learn which of the servers that they now talk to are running.
+void ClientPool::reconnect(std::size_t group) {
   for (const auto& [key, connection] : connections_) {
-    if (clients(site).talks_to(key)) clients(site).connected(key);
+    if (clients_[group]->talks_to(key)) clients_[group]->connected(key);
   }
 }
 
-void ClientPool::carry_to_server(SiteId site, std::size_t process, const Bytes& server,
+void ClientPool::carry_to_server(std::size_t group, std::size_t process, const Bytes& server,
                                  const Frame& frame) {
   const auto connection = connections_.find(server);
   if (connection == connections_.end()) return;
   Machine& to = cluster_.host(server);
-  const ServerId from = clients(site).beside(process);
+  const ServerId from = clients_[group]->beside(process);
   const auto arrival = network_.carry_for_client(from, to.id(), frame->size());
   if (!arrival) return;
   env_.events.at(*arrival, [=, this, &to, id = connection->second] {
@@ -176,8 +202,8 @@ void ClientPool::carry_to_server(SiteId site, std::size_t process, const Bytes& 
     count_client_hop(from, to.id());
     env_.trace.add(Trace::Event::kClient);
     env_.trace.add(*frame);
-    to.receive_from_client(id + std::size_t{site} * processes_ + process,
-                           env_.keys.clients[site]->public_key(), frame);
+    to.receive_from_client(id + group * processes_ + process,
+                           env_.keys.clients[from.site]->public_key(), frame);
   });
 }
 
@@ -187,27 +213,29 @@ void ClientPool::carry_to_client(const Machine& from, const step::ToClient& mess
     if (!from.is_corrupt()) client->receive(from.id(), message.message.reply());
     return;
   }
-  for (SiteId site = 0; site < clients_.size(); ++site) {
-    if (clients(site).talks_to(from.key())) carry_to_site(from, site, message);
+  for (std::size_t group = 0; group < clients_.size(); ++group) {
+    if (clients_[group]->talks_to(from.key())) carry_to_group(from, group, message);
   }
 }
 
-// The message travels only if it is meant for the clients of that site.
-void ClientPool::carry_to_site(const Machine& from, SiteId site, const step::ToClient& message) {
+// The message travels only if it is meant for those clients.
+void ClientPool::carry_to_group(const Machine& from, std::size_t group,
+                                const step::ToClient& message) {
+  SiteClients& own = *clients_[group];
   const auto connection = connections_.find(from.key());
   if (connection == connections_.end()) return;
   const bool to_all = message.connection == 0;
-  if (to_all && message.client != env_.keys.clients[site]->public_key()) return;
-  const step::ConnectionId first = connection->second + std::size_t{site} * processes_;
-  for (std::size_t process = 0; process < processes_; ++process) {
-    const bool is_meant = to_all ? clients(site).is_for(process, message.message.reply())
+  if (to_all && message.client != own.public_key()) return;
+  const step::ConnectionId first = connection->second + group * processes_;
+  for (std::size_t process = 0; process < own.processes(); ++process) {
+    const bool is_meant = to_all ? own.is_for(process, message.message.reply())
                                  : message.connection == first + process;
     if (!is_meant) continue;
     if (wire::answers_read(message.message) && strikes(drop_percent_)) {
       probe<"answer to a read is dropped">();
       continue;
     }
-    const ServerId to = clients(site).beside(process);
+    const ServerId to = own.beside(process);
     const auto arrival = network_.carry_for_client(from.id(), to, message.message.ByteSizeLong());
     if (!arrival) continue;
     env_.events.at(*arrival, [=, this, &from, id = connection->second, carried = message.message] {
@@ -215,7 +243,7 @@ void ClientPool::carry_to_site(const Machine& from, SiteId site, const step::ToC
       if (open == connections_.end() || open->second != id) return;
       if (strikes(reset_percent_)) return reset(from.key());
       count_client_hop(from.id(), to);
-      clients(site).receive(process, from.key(), carried);
+      clients_[group]->receive(process, from.key(), carried);
     });
   }
 }

@@ -43,19 +43,20 @@ class ClientPool {
   bool idle() const;  // It ignores the clients that a Byzantine site deceives.
 
   SiteClients& clients(SiteId site) const { return *clients_.at(site); }
+  // Those of the sites come first. Gateways that move have further ones.
   const std::vector<std::unique_ptr<SiteClients>>& all_clients() const { return clients_; }
+  void deceive(SiteId site);  // All clients whose home it is are deceived from now on.
   const std::vector<std::unique_ptr<BadClient>>& bad_clients() const { return bad_clients_; }
   const LeaseUsers& lease_users() const { return lease_users_; }
   const MessageUsers* message_users() const { return message_users_.get(); }  // It may be null.
   const CollectionUsers* collection_users() const { return collection_users_.get(); }  // Likewise.
+  bool has_moving_gateways() const { return clients_.size() > env_.config.sites.size(); }
   bool has_followers() const { return message_users_ || collection_users_; }
 
   // The server with this key has started or stopped. A message in flight is lost with its
   // connection.
   void connect(const Bytes& server);
   void disconnect(const Bytes& server);
-  // The site's clients learn which of the servers that they now talk to are running.
-  void reconnect(SiteId site);
   step::ConnectionId new_connection() { return next_connection_++; }  // No client uses it.
   void carry_to_client(const Machine& from, const step::ToClient& message);
 
@@ -68,9 +69,13 @@ class ClientPool {
  private:
   void add_bad_client(const std::shared_ptr<const crypto::Signer>& key, Duration pause,
                       Random random);
+  SiteClients& add_clients(SiteId site, const Workload& workload);
   void add_gateways(const WorldOptions& options);
-  void carry_to_server(SiteId site, std::size_t process, const Bytes& server, const Frame& frame);
-  void carry_to_site(const Machine& from, SiteId site, const step::ToClient& message);
+  // A `group` is a position in all_clients().
+  void reconnect(std::size_t group);
+  void carry_to_server(std::size_t group, std::size_t process, const Bytes& server,
+                       const Frame& frame);
+  void carry_to_group(const Machine& from, std::size_t group, const step::ToClient& message);
   void count_client_hop(ServerId from, ServerId to);
   bool strikes(std::uint32_t percent);
   void reset(const Bytes& server);
@@ -78,7 +83,7 @@ class ClientPool {
   const Environment& env_;
   Network& network_;
   const Cluster& cluster_;
-  const std::uint32_t processes_;  // Each site has this many client processes.
+  const std::uint32_t processes_;  // No group has more client processes.
   LeaseUsers lease_users_;
   std::vector<std::unique_ptr<SiteClients>> clients_;
   std::vector<std::unique_ptr<BadClient>> bad_clients_;
@@ -88,8 +93,8 @@ class ClientPool {
   std::unique_ptr<RestoredStart> restore_;
   bool is_restoring_ = false;
   bool has_stopped_ = false;
-  // This maps the key of each running server to the connection of the first site's first process.
-  // The connections of the other processes follow it, and then those of the following sites.
+  // This maps the key of each running server to the connection of the first group's first process.
+  // The connections of the other processes follow it, and then those of the following groups.
   std::map<Bytes, step::ConnectionId> connections_;
   step::ConnectionId next_connection_ = 1;
   Random losses_;

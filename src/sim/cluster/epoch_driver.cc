@@ -29,12 +29,12 @@ EpochDriver::EpochDriver(const Environment& environment, Network& network, Clust
 }
 
 void EpochDriver::expect_changes() {
-  for (SiteId site = 0; site < env_.config.sites.size(); ++site) {
-    SiteClients& own = clients_.clients(site);
-    const auto ask = [this, site, &own](const Bytes& member, const wire::EpochRequest& request) {
-      ask_as_client(site, member, request, [&own](auto reply) { own.hear(std::move(reply)); });
-    };
-    own.watch_epochs(ask, [this, site] { clients_.reconnect(site); });
+  for (const auto& clients : clients_.all_clients()) {
+    SiteClients& own = *clients;
+    own.watch_epochs([this, &own](const Bytes& member, const wire::EpochRequest& request) {
+      ask_as_client(own.beside(0).site, member, request,
+                    [&own](auto reply) { own.hear(std::move(reply)); });
+    });
   }
   expects_changes_ = true;
 }

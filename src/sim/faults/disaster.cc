@@ -165,6 +165,7 @@ class Disaster {
   // --- the loss
 
   void lose_disks() {
+    world_.disk_faults().unmark_recovered();
     for (const auto& [id, host] : world_.machines()) {
       if (!fates_.contains(id) && !one_in(4)) continue;
       world_.inject(Crash{id});

@@ -435,11 +435,15 @@ bool DiskFaults::has_silent_site() const {
   });
 }
 
-std::set<ServerId> DiskFaults::lost_of(SiteId site) {
+void DiskFaults::unmark_recovered() {
   std::erase_if(lost_, [this](ServerId id) {
     return cluster_.machine(id).running() && cluster_.machine(id).server().voting() &&
            !cluster_.machine(id).is_rotten();
   });
+}
+
+std::set<ServerId> DiskFaults::lost_of(SiteId site) {
+  unmark_recovered();
   std::set<ServerId> lost;
   for (const ServerId& id : lost_) {
     if (id.site == site) lost.insert(id);

@@ -83,6 +83,7 @@ class DiskFaults {
   // The result holds the site's servers that have not yet recovered from state loss, or whose
   // records are not repaired yet. The call unmarks the servers of any site that have recovered.
   std::set<ServerId> lost_of(SiteId site);
+  void unmark_recovered();  // Only a server that runs shows that it has recovered.
   // Whether none of the site's servers is Byzantine, in quarantine, or recovering from a loss.
   bool has_no_faulty_server(SiteId site);
   // A marked server has lost state, and may have recovered since.

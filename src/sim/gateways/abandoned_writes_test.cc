@@ -136,6 +136,101 @@ TEST_F(AbandonedWrites, AClientThatHangsUpLosesItsUnsentCommands) {
   EXPECT_EQ(ask("EXISTS unsent\n"), ":0\r\n");
 }
 
+TEST_F(AbandonedWrites, AGatewayThatWasFrozenServesOnlyTheClientsThatStillWait) {
+  const User& stays = send("PING\n");
+  const User& leaves = send("PING\n");
+  pass(100ms);
+  host_.freeze_for(20s);
+  stays.socket->send("INCR stays\n");
+  leaves.socket->send("INCR leaves\n");
+  pass(5s);
+  leaves.socket->close();
+  give_up_on("INCR newcomer\n");
+  pass(15s);
+  execute();
+  EXPECT_EQ(stays.replies, "+PONG\r\n:1\r\n");
+  EXPECT_EQ(ask("EXISTS leaves newcomer\n"), ":0\r\n");
+  const User& netcat = send("INCR netcat\n");
+  netcat.socket->stop_sending();
+  execute();
+  EXPECT_EQ(netcat.replies, ":1\r\n");
+}
+
+TEST_F(AbandonedWrites, SoDoesOneThatFreezesWhileItGathersAPack) {
+  for (const char* write : {"SET first 1\n", "SET second 1\n"}) {
+    send(write);
+    pass(10ms);
+  }
+  const User& leaves = send("INCR leaves\n");
+  pass(2ms);
+  ASSERT_EQ(backend_.held(), 2U);
+  host_.freeze_for(20s);
+  leaves.socket->close();
+  pass(20s);
+  execute();
+  EXPECT_EQ(ask("EXISTS leaves\n"), ":0\r\n");
+}
+
+TEST_F(AbandonedWrites, AFreezeLosesNoRecordOfAJobThatWasGivenOutBeforeIt) {
+  gateway_->shared.write_timeout = 5s;
+  ask("RPUSH queue job\n");
+  ask("BLPOP queue 0\n");
+  host_.freeze_for(8s);
+  send("MULTI\nSET stays job\nEXEC\n");
+  give_up_on("MULTI\nSET leaves job\nEXEC\n");
+  pass(5s);
+  execute();
+  EXPECT_EQ(ask("EXISTS stays leaves\n"), ":2\r\n");
+}
+
+TEST_F(AbandonedWrites, AJobThatIsGivenOutAfterAFreezeTakesNoWindowFromAnOldTransaction) {
+  ask("RPUSH queue job\n");
+  send("BLPOP queue 0\n");
+  pass(100ms);
+  host_.freeze_for(20s);
+  host_.post([this] { backend_.execute(); });
+  give_up_on("MULTI\nSET late 1\nEXEC\n");
+  pass(15s);
+  execute();
+  EXPECT_EQ(ask("EXISTS late queue\n"), ":0\r\n");
+}
+
+TEST_F(AbandonedWrites, AFreezeHidesNoResend) {
+  give_up_on("INCR remembered\n");
+  execute();
+  const User& original = send("INCR unwatched\n");
+  pass(20ms);
+  host_.freeze_for(12s);
+  host_.post([this] { backend_.execute(); });
+  pass(5s);
+  original.socket->close();
+  send("INCR remembered\n");
+  send("INCR unwatched\n");
+  pass(7s);
+  execute();
+  EXPECT_EQ(ask("MGET remembered unwatched\n"), "*2\r\n$1\r\n1\r\n$1\r\n1\r\n");
+}
+
+TEST_F(AbandonedWrites, NorThatOfATransactionWhichArrivedDuringIt) {
+  ask("RPUSH queue job\n");
+  ask("BLPOP queue 0\n");
+  host_.freeze_for(8s);
+  give_up_on("MULTI\nINCR n\nEXEC\n");
+  pass(8s);
+  execute();
+  EXPECT_THAT(ask("MULTI\nINCR n\nEXEC\n"), testing::HasSubstr("-UNKNOWN "));
+  EXPECT_EQ(ask("GET n\n"), "$1\r\n1\r\n");
+}
+
+TEST_F(AbandonedWrites, ShortFreezesDoNotAddUp) {
+  gateway_->shared.write_timeout = 5s;
+  for (int freeze = 1; freeze <= 10; ++freeze) {
+    host_.freeze_for(2100ms);
+    pass(2150ms);
+    EXPECT_EQ(ask("INCR n\n"), ":" + std::to_string(freeze) + "\r\n");
+  }
+}
+
 TEST_F(AbandonedWrites, NoWriteIsSignedAfterTheWriteTimeout) {
   gateway_->shared.write_timeout = 5s;
   const User& user = send("SET a 1\n");
@@ -159,6 +254,19 @@ TEST_F(AbandonedWrites, TheWriteTimeoutCountsTheTimeBehindAnEarlierRequest) {
   user.socket->send("INCR queued\n");
   execute();
   EXPECT_EQ(user.replies, ":1\r\n");
+}
+
+TEST_F(AbandonedWrites, OnlyTransactionsJustAfterAJobWasGivenOutAreAwaited) {
+  ask("RPUSH queue job\n");
+  ask("BLPOP queue 0\n");
+  for (const std::size_t awaited : {1U, 0U}) {
+    send("MULTI\nSET record 1\nEXEC\n");
+    pass(50ms);
+    EXPECT_EQ(backend_.held(), 1U);
+    EXPECT_EQ(gateway_->pops->size(), awaited);
+    execute();
+    pass(gateway::OutstandingPops::kTimeToRecord);
+  }
 }
 
 TEST_F(AbandonedWrites, APopThatEndsLaterTakesNoWindowFromATransaction) {

@@ -73,6 +73,7 @@ void GatewayProcess::draw_fault() {
     stop(choice == 1 ? kPatienceOfStop : random_.between(0s, 1s));
   } else if (choice < 6) {
     tell("freezes");
+    ++freezes_;
     host_.freeze_for(random_.below(6) == 0 ? kLongestFreeze : random_.between(500ms, 3s));
   }
 }

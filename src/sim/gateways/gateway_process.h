@@ -32,7 +32,10 @@ class GatewayProcess {
 
   bool is_running() const { return common_ != nullptr; }
   bool is_listening() const;
+  bool is_frozen() const { return host_.is_frozen(); }
   std::uint64_t incarnation() const { return incarnation_; }
+  std::uint64_t freezes() const { return freezes_; }
+  void tell(const std::string& what) const;  // It adds to the run's story.
   // It must be listening. No other connection has had this address.
   std::shared_ptr<Socket> connect(std::string address, Socket::Listener listener);
 
@@ -54,7 +57,6 @@ class GatewayProcess {
   void abandon_jobs();
   void end(const std::string& how);
   bool may_hold_jobs() const;
-  void tell(const std::string& what) const;
 
   const Environment& env_;
   SiteClients& clients_;
@@ -64,6 +66,7 @@ class GatewayProcess {
   JobLedger* jobs_ = nullptr;  // It is null in a run without workers.
   bool owes_write_ = false;
   std::uint64_t incarnation_ = 0;
+  std::uint64_t freezes_ = 0;
   Duration delay_{0};  // All its sockets have the same, so that requests arrive together.
   std::vector<std::shared_ptr<Socket>> sockets_;
   std::shared_ptr<gateway::Common> common_;

@@ -29,7 +29,8 @@ class VirtualHost final : public gateway::Host {
   void post_after(Duration delay, Task task);
   // No task runs meanwhile, as after SIGSTOP. A later call replaces the time.
   void freeze_for(Duration time) { thaws_at_ = events_.now() + time; }
-  bool is_idle() const { return ready_.empty() && events_.now() >= thaws_at_; }
+  bool is_frozen() const { return events_.now() < thaws_at_; }
+  bool is_idle() const { return ready_.empty() && !is_frozen(); }
 
  private:
   void run_ready();

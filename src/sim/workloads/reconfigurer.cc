@@ -81,7 +81,11 @@ void Reconfigurer::readmit(SiteId site) {
   }
   if (site_ == site) site_ = (site + 1) % static_cast<SiteId>(world_.config().sites.size());
   // A cluster that began with one site has no other clients.
-  if (site_ == site) world_.clients(site).move_to(site + 1);
+  SiteClients& own = world_.clients(site);
+  const auto& sites = own.config().sites;
+  if (site_ == site && site + 1 < sites.size() && site + 1 != own.watch().site()) {
+    own.move_to({own.watch().chain(), sites[site + 1].name});
+  }
   world_.client_pool().expect_end_of_restore();
   begin([](epochs::Draft&, const NewKey&) {}, absent);
   if (phase_ == Phase::kIdle) world_.checker().violation("operator: a readmission is not valid");

@@ -1,27 +1,16 @@
 #include "sim/workloads/site_clients.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 
 #include "client/cluster_options.h"
 #include "common/probe.h"
-#include "service/exchange/exchange.h"
-#include "sim/checks/liveness.h"
-#include "sim/exemptions.h"
-#include "wire/pack.h"
 #include "wire/sessions.h"
 
 namespace steward::sim {
 namespace {
 
-constexpr std::uint64_t kCounters = CounterFloors::kCounters;
-constexpr Duration kPauseAfterFailure{100'000};
-constexpr std::size_t kSmallUpdateBytes = 5 << 10;  // docs/protocols/clients.md#limits
 constexpr std::size_t kMostOperators = 8;
-constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
 
 std::uint32_t users_of(SiteId site, std::size_t sites, const Workload& workload) {
   if (!workload.total_users) return workload.users;
@@ -39,29 +28,25 @@ client::Options client_options(SiteId site, const Environment& env, const Worklo
   return options;
 }
 
-Bytes origin_of(std::size_t process) {
-  return Bytes(wire::kOriginBytes, static_cast<char>(process));
+// A process that has its key to itself has no origin.
+Bytes origin_of(const Workload& workload, std::size_t process) {
+  if (workload.processes == 1 && !workload.first_process) return {};
+  return Bytes(wire::kOriginBytes, static_cast<char>(workload.first_process.value_or(0) + process));
 }
 
 SiteClients::Completed with_result(SiteClients::Done done) {
   return [done = std::move(done)](const client::Completion& one) { done(one.result); };
 }
 
-void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
-  kv::Command& command = *request.add_commands();
-  for (const BytesView arg : args) command.add_args(arg.data(), arg.size());
-}
-
-bool follows_graph(std::size_t user) { return user % 4 != 1; }
-
 }  // namespace
 
 SiteClients::SiteClients(SiteId site, const Environment& environment, const Workload& workload,
-                         Carry carry)
+                         Carry carry, std::function<void()> connect)
     : site_(site),
       env_(environment),
       workload_(workload),
       carry_(std::move(carry)),
+      connect_(std::move(connect)),
       watch_(std::make_unique<client::EpochWatch>(environment.keys.first_epoch(environment.config),
                                                   environment.config.sites[site].name)),
       users_(users_of(site, environment.config.sites.size(), workload)) {
@@ -69,8 +54,9 @@ SiteClients::SiteClients(SiteId site, const Environment& environment, const Work
   for (User& user : users_) user.name = next_name_++;
   client::Options options = client_options(site, environment, workload);
   for (std::uint32_t process = 0; process < workload.processes; ++process) {
-    if (workload.processes > 1) options.origin = origin_of(process);
-    if (workload.is_spread) options.sessions_apart = std::uint64_t{process} << 20;
+    options.origin = origin_of(workload, process);
+    options.sessions_apart =
+        std::uint64_t{workload.is_spread ? process : workload.first_process.value_or(0)} << 20;
     clients_.emplace_back(options);
   }
 }
@@ -84,9 +70,10 @@ ServerId SiteClients::beside(std::size_t process) const {
   return {site_, workload_.is_spread ? static_cast<ServerIndex>(process) : 0};
 }
 
-// The rule is that of server/runtime/client_connections.h. A sole process has no origin.
+// The rule is that of server/runtime/client_connections.h.
 bool SiteClients::is_for(std::size_t process, const wire::Reply& reply) const {
-  return clients_.size() == 1 || reply.origin().empty() || reply.origin() == origin_of(process);
+  const Bytes origin = origin_of(workload_, process);
+  return origin.empty() || reply.origin().empty() || reply.origin() == origin;
 }
 
 ServerIndex SiteClients::index_of(const Bytes& server) const {
@@ -97,17 +84,22 @@ ServerId SiteClients::id_of(const Bytes& server) const {
   return watch_->chain().current().keys->find_server(server).value();
 }
 
+ClusterConfig SiteClients::believed_config() const {
+  ClusterConfig believed = config();
+  believed.cross_site_answers = watch_->asks_all_sites();
+  return believed;
+}
+
 void SiteClients::list_servers() {
   const epochs::Epoch& now = watch_->chain().current();
   servers_.clear();
-  for (const ServerId id : client::servers_for(now.config, watch_->site())) {
+  for (const ServerId id : client::servers_for(believed_config(), watch_->site())) {
     servers_.push_back(now.member(id).key);
   }
 }
 
-void SiteClients::watch_epochs(Ask ask, std::function<void()> connect) {
+void SiteClients::watch_epochs(Ask ask) {
   ask_ = std::move(ask);
-  connect_ = std::move(connect);
   connect_();
   tick_watch();
 }
@@ -132,9 +124,9 @@ void SiteClients::hear(wire::EpochReply reply) {
   if (watch_->on_answer(message)) change_servers();
 }
 
-void SiteClients::move_to(SiteId site) {
-  if (site >= config().sites.size() || site == watch_->site()) return;
-  watch_ = std::make_unique<client::EpochWatch>(watch_->chain(), config().sites[site].name);
+void SiteClients::move_to(client::EpochWatch watch) {
+  *watch_ = std::move(watch);
+  for (client::Client& client : clients_) client.restart_watch();
   change_servers();
 }
 
@@ -142,8 +134,8 @@ void SiteClients::change_servers() {
   list_servers();
   held_.clear();
   const epochs::Epoch& now = watch_->chain().current();
-  client::Options cluster = client::options_for(now.config, watch_->site());
-  cluster.read_receipt = client::receipt_reader(now.config, watch_->site(), now.keys);
+  client::Options cluster = client::options_for(believed_config(), watch_->site());
+  cluster.read_receipt = client::receipt_reader(believed_config(), watch_->site(), now.keys);
   cluster.epoch_start = now.initial_state().position();
   cluster.epoch = now.number;
   for (client::Client& client : clients_) client.change_servers(cluster);
@@ -207,165 +199,6 @@ void SiteClients::take(std::size_t process, const Bytes& from, const wire::Clien
   perform(clients_[process], std::move(output));
 }
 
-void SiteClients::start() {
-  has_started_ = true;
-  stopped_ = false;
-  for (std::size_t user = 0; user < users_.size(); ++user) {
-    const auto place = static_cast<std::int64_t>(user);
-    const Duration begin = workload_.spread * place / static_cast<std::int64_t>(users_.size());
-    if (begin == Duration(0)) {
-      ask(user);
-    } else {
-      env_.events.after(begin, [this, user] { ask(user); });
-    }
-  }
-}
-
-std::optional<Duration> SiteClients::waiting_since() const {
-  std::optional<Duration> since;
-  for (const User& user : users_) {
-    if (user.waiting && (!since || user.asked < *since)) since = user.asked;
-  }
-  return since;
-}
-
-std::optional<SiteClients::WaitingRequest> SiteClients::oldest_request() const {
-  std::optional<WaitingRequest> oldest;
-  const auto consider = [&](Duration since, bool is_update, const Bytes& payload,
-                            const std::string& sender) {
-    if (oldest && oldest->since <= since) return;
-    const std::string what =
-        payload.empty() ? "an operator's command"
-                        : fmt::format("{} of {} bytes by {}", is_update ? "an update" : "a read",
-                                      payload.size(), sender);
-    oldest = WaitingRequest{since, fmt::format("{} in site {}", what, site_)};
-  };
-  for (std::size_t i = 0; i < users_.size(); ++i) {
-    const User& user = users_[i];
-    if (user.waiting) consider(user.asked, !user.reading, user.payload, fmt::format("user {}", i));
-  }
-  for (const auto& [token, one] : asked_) {
-    if (one.since) consider(*one.since, one.update, one.payload, "another workload");
-  }
-  return oldest;
-}
-
-void SiteClients::watch_waits() {
-  watched_since_ = env_.events.now();
-  for (User& user : users_) user.longest = Duration(0);
-}
-
-std::vector<Duration> SiteClients::longest_waits() const {
-  std::vector<Duration> waits;
-  for (const User& user : users_) {
-    waits.push_back(user.waiting ? std::max(user.longest, waited(user)) : user.longest);
-  }
-  return waits;
-}
-
-Duration SiteClients::waited(const User& user) const {
-  const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
-  const Duration allowed = fairness_allowance(env_.config);
-  Duration pause =
-      exemptions::time_to_repeat(env_.config, user.payload.size() <= kSmallUpdateBytes);
-  // Only a request from the time of the faults can have backed off beyond its client's estimate.
-  if (user.asked >= watched_since_) pause = std::min(pause, user.extra_delay);
-  return wait <= allowed + pause ? std::min(wait, allowed) : wait;
-}
-
-void SiteClients::ask(std::size_t index) {
-  User& user = users_[index];
-  if (stopped_ || user.waiting) return;  // A second start() may have cut its pause short.
-  user.request = ++requests_ * env_.config.sites.size() + site_;
-  env_.events.set_hops({.request = user.request});
-  user.waiting = true;
-  ++user.operations;
-  user.asked = env_.events.now();
-  // Spread evenly, with no need for chance.
-  user.reading = user.operations * workload_.read_percent / 100 !=
-                 (user.operations - 1) * workload_.read_percent / 100;
-  // Every fourth user keeps to the form with which it began, as the logs of release 0.3 show it.
-  const ClusterConfig& believed =
-      follows_graph(index) ? watch_->chain().current().config : env_.config;
-  user.is_tracked = believed.accountability.enabled;
-  user.payload = with_provenance(index, user.reading ? read_payload(user) : write_payload(user),
-                                 !user.reading);
-  user.packed = workload_.as_gateway && !user.reading && env_.checker.rules().has(Feature::kPacks);
-  if (user.packed) {
-    const Bytes between = with_provenance(index, packed_read_payload(user), false);
-    user.payload = wire::pack_of({user.payload, between, user.payload});
-  }
-  client::Client& client = process_at(index);
-  user.extra_delay = client.extra_delay();
-  client::Output output;
-  if (user.reading && workload_.reads_linearizably) {
-    user.floors = env_.checker.counter_floors();
-    client.query_linearizable(user.payload, user.seen, index, workload_.deadline, output);
-  } else if (user.reading) {
-    client.query(user.payload, user.seen, index, workload_.deadline, output);
-  } else {
-    client.submit(user.payload, index, workload_.deadline, output, user.packed);
-  }
-  perform(client, std::move(output));
-}
-
-Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update) {
-  if (!users_[user].is_tracked) {
-    // Until a graph has been stopped, no user says that it can track.
-    const auto had_graph = [](const auto& epoch) { return epoch->config.accountability.enabled; };
-    kv::Request flag;
-    flag.set_can_track(follows_graph(user) &&
-                       std::ranges::any_of(watch_->chain().epochs(), had_graph));
-    return payload + flag.SerializeAsString();
-  }
-  return kv::payload_of(std::move(payload), {update, true, "user" + std::to_string(user)},
-                        &users_[user].provenance);
-}
-
-Bytes SiteClients::write_payload(User& user) {
-  if (workload_.update) return workload_.update(next_nonce_++ * env_.config.sites.size() + site_);
-  const std::string key = "u" + std::to_string(site_) + "." + std::to_string(user.name);
-  user.writing = std::to_string(user.operations) + ":";
-  kv::Request request;
-  add_command(request, {"SET", key, user.writing});
-  add_command(request, {"INCR", "c" + std::to_string(user.operations % kCounters)});
-  const std::size_t bytes = request.ByteSizeLong();
-  if (bytes < workload_.payload_bytes) {
-    user.writing.append(workload_.payload_bytes - bytes, 'x');
-    request.mutable_commands(0)->set_args(2, user.writing);
-  }
-  if (workload_.reserves) {
-    add_command(request, {"GET", key});
-    request.set_atomic(true);
-    const bool is_enough = user.operations % 3 != 0;
-    request.set_reserved_bytes(kRoomForWrites + (is_enough ? workload_.payload_bytes : 0));
-  }
-  return request.SerializeAsString();
-}
-
-// Different from every other payload, as it may end up being ordered.
-Bytes SiteClients::read_payload(const User& user) {
-  kv::Request request;
-  add_command(request, {"GET", "u" + std::to_string(site_) + "." + std::to_string(user.name)});
-  add_command(request,
-              {"EXISTS", "r" + std::to_string(site_) + "." + std::to_string(next_nonce_++)});
-  for (std::uint64_t i = 0; workload_.reads_counters && i < kCounters; ++i) {
-    add_command(request, {"GET", "c" + std::to_string(i)});
-  }
-  return request.SerializeAsString();
-}
-
-// Every other one reads the counters as alternatives, where that makes a difference.
-Bytes SiteClients::packed_read_payload(const User& user) {
-  if (!user.is_tracked || user.operations % 2 == 0 ||
-      !env_.checker.rules().has(Feature::kAlternativeReads)) {
-    return read_payload(user);
-  }
-  kv::Request request;
-  add_command(request, {"GETANY", "c0", "c1", "c2"});
-  return request.SerializeAsString();
-}
-
 void SiteClients::submit(Bytes payload, Done done, bool packed) {
   order(std::move(payload), with_result(std::move(done)), packed);
 }
@@ -393,6 +226,20 @@ void SiteClients::request(Request request, Completed completed) {
                   request.window);
   }
   perform(client, std::move(output));
+}
+
+void SiteClients::order_barrier(Duration deadline, Completed completed) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, std::move(completed), env_.events.now()};
+  client::Output output;
+  process_at(0).order_barrier(token, deadline, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::watch_progress() {
+  client::Output output;
+  process_at(0).watch_progress(output);
+  perform(clients_.front(), std::move(output));
 }
 
 bool SiteClients::tries_quorum_reads() const {
@@ -447,92 +294,6 @@ void SiteClients::order_completed(const client::Completion& completion) {
     env_.checker.update_completed(one.payload, *completion.result, completion.sequence);
   }
   one.completed(completion);
-}
-
-void SiteClients::completed(const client::Completion& completion) {
-  if (completion.token >= users_.size()) return order_completed(completion);
-  User& user = users_[completion.token];
-  user.waiting = false;
-  const Duration latency = env_.events.now() - user.asked;
-  user.longest = std::max(user.longest, waited(user));
-  Duration pause = workload_.think;
-  if (!completion.result) {
-    ++failed_;
-    if (env_.tell) {
-      env_.tell("clients of site " + std::to_string(site_),
-                "give up a request after " + std::to_string(latency.count() / 1000) + " ms");
-    }
-    pause += kPauseAfterFailure;
-    if (!user.reading) {
-      user.name = next_name_++;  // what the old key holds is not known
-      user.stored.clear();
-    }
-  } else if (user.reading) {
-    read_latencies_.push_back(latency);
-    if (!deceived_) check_read(user, *completion.result, completion.sequence);
-  } else {
-    update_latencies_.push_back(latency);
-    if (env_.events.hops().request == user.request) update_hops_.push_back(env_.events.hops());
-    write_completed(user, *completion.result, completion.sequence);
-  }
-  if (completion.result && !user.packed && user.is_tracked) {
-    (void)user.provenance.result(*completion.result);
-  }
-  user.seen = std::max(user.seen, completion.sequence);
-  env_.events.after(pause, [this, index = completion.token] { ask(index); });
-}
-
-void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequence) {
-  if (deceived_) return;
-  env_.checker.update_completed(user.payload, result, sequence);
-  const std::vector<BytesView> parts =
-      user.packed ? wire::parts_of(result) : std::vector<BytesView>{result};
-  if (user.packed && user.is_tracked) {
-    for (const BytesView part : parts) (void)user.provenance.result(part);
-  }
-  if (!workload_.update && !parts.empty()) {
-    const auto response = kv::response_in(Bytes(parts.front()), user.is_tracked);
-    STEWARD_CHECK(response.ok() || !workload_.reserves || !user.is_tracked);
-    if (response && !user.is_tracked && response->stop() == kv::STOP_NEEDS_TRACKING) return;
-    if (response && workload_.reserves && response->discarded()) return;
-    if (response && response->values_size() >= 2) {
-      env_.checker.counter_floors().note(user.operations % kCounters,
-                                         response->values(1).integer());
-    }
-  }
-  user.stored = user.writing;
-}
-
-void SiteClients::check_read(const User& user, const Bytes& result, Sequence sequence) {
-  const auto response = kv::response_in(result, user.is_tracked);
-  if (response && !user.is_tracked && response->stop() == kv::STOP_NEEDS_TRACKING) return;
-  const bool sound = response && response->values_size() >= 2;
-  if (!sound || (response->values(0).bulk() != user.stored && !may_lose_writes_)) {
-    env_.checker.violation("reads: a client does not find its own write at sequence " +
-                           std::to_string(sequence));
-  }
-  if (sound && workload_.reads_linearizably) check_linearizable(user, *response);
-  if (sequence > env_.checker.agreed()) {
-    env_.checker.violation("reads: a client is answered from sequence " + std::to_string(sequence) +
-                           ", which no server has executed");
-  }
-  if (sequence < user.seen) {
-    env_.checker.violation("reads: a client that has seen sequence " + std::to_string(user.seen) +
-                           " was answered from " + std::to_string(sequence));
-  }
-}
-
-// The counters follow the user's own key and the nonce.
-void SiteClients::check_linearizable(const User& user, const kv::Response& response) {
-  for (int i = 2; i < response.values_size() && !may_lose_writes_; ++i) {
-    const auto counter = static_cast<std::size_t>(i - 2);
-    const std::int64_t found = std::strtoll(response.values(i).bulk().c_str(), nullptr, 10);
-    env_.checker.counter_floors().note(counter, found);
-    if (found >= user.floors.of(counter)) continue;
-    env_.checker.violation(
-        fmt::format("reads: a linearizable read finds {} in a counter that had reached {}", found,
-                    user.floors.of(counter)));
-  }
 }
 
 void SiteClients::send(std::size_t process, const client::Send& send) {

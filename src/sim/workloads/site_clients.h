@@ -45,6 +45,9 @@ struct Workload {
   // Writes have windows, and agreed time ticks. Servers of an old version would not understand
   // them.
   bool has_windows = false;
+  bool has_large_results = false;  // Each write reads its value back until its result is large.
+  // If it is set, other clients share the key, and the processes are numbered from here.
+  std::optional<std::uint32_t> first_process = {};
 };
 
 class SiteClients {
@@ -53,13 +56,15 @@ class SiteClients {
   using Carry = std::function<void(std::size_t process, const Bytes& to, const Frame& frame)>;
   using Ask = std::function<void(const Bytes& member, const wire::EpochRequest& request)>;
 
-  SiteClients(SiteId site, const Environment& environment, const Workload& workload, Carry carry);
+  // `connect` tells them which of the servers that they now talk to are running.
+  SiteClients(SiteId site, const Environment& environment, const Workload& workload, Carry carry,
+              std::function<void()> connect);
 
-  // From now on they watch for changes of the configuration. `connect` tells them which of the
-  // servers that they now talk to are running.
-  void watch_epochs(Ask ask, std::function<void()> connect);
+  void watch_epochs(Ask ask);  // From now on they watch for changes of the configuration.
   void hear(wire::EpochReply reply);
-  void move_to(SiteId site);  // They use that site's servers from then on. It needs watch_epochs.
+  // They use the servers of the site that this watch names from then on.
+  void move_to(client::EpochWatch watch);
+  const client::EpochWatch& watch() const { return *watch_; }
   const ClusterConfig& config() const { return watch_->chain().current().config; }
   std::uint32_t epoch() const { return watch_->chain().current().number; }
 
@@ -105,6 +110,9 @@ class SiteClients {
     client::Window window = client::Window::kRenewed;
   };
   void request(Request request, Completed completed);
+  // These two are as in client::Client, for the first process.
+  void order_barrier(Duration deadline, Completed completed);
+  void watch_progress();
   bool tries_quorum_reads() const;
   void await_signal(wire::SignalWait wait, Completed completed);
   std::optional<Duration> waiting_since() const;  // the longest; nullopt when nobody waits
@@ -123,6 +131,7 @@ class SiteClients {
   const std::vector<Duration>& read_latencies() const { return read_latencies_; }
   // Of those updates that never waited for the work that another request had caused.
   const std::vector<Hops>& update_hops() const { return update_hops_; }
+  std::size_t processes() const { return clients_.size(); }
   std::size_t users() const { return users_.size(); }
   std::uint64_t failed() const { return failed_; }
   const client::Client& client() const { return clients_.front(); }
@@ -140,6 +149,7 @@ class SiteClients {
     bool is_tracked = false;  // The payload is in the form for a cluster with accountability.
     bool waiting = false;
     Duration asked{0};
+    UnixMs agreed_when_asked = 0;
     Duration extra_delay{0};  // of its client when it asked
     Duration longest{0};
     Sequence seen = 0;
@@ -155,6 +165,7 @@ class SiteClients {
 
   ServerIndex index_of(const Bytes& server) const;
   ServerId id_of(const Bytes& server) const;
+  ClusterConfig believed_config() const;
   void list_servers();
   void change_servers();
   void ask_members(const std::vector<epochs::Member>& members);
@@ -170,6 +181,7 @@ class SiteClients {
   Bytes packed_read_payload(const User& user);
   Bytes with_provenance(std::size_t user, Bytes payload, bool update);
   void completed(const client::Completion& completion);
+  void check_failure(const User& user, const Error& error) const;
   void write_completed(User& user, const Bytes& result, Sequence sequence);
   void order_completed(const client::Completion& completion);
   void check_read(const User& user, const Bytes& result, Sequence sequence);
@@ -181,10 +193,10 @@ class SiteClients {
   const Environment& env_;
   const Workload workload_;
   const Carry carry_;
+  const std::function<void()> connect_;
   std::unique_ptr<client::EpochWatch> watch_;  // All processes share it.
   std::vector<Held> held_;                     // while the epoch is in doubt
   Ask ask_;
-  std::function<void()> connect_;
   std::vector<Bytes> servers_;  // their keys, by their index in a client
   std::vector<client::Client> clients_;
   std::map<std::pair<const client::Client*, client::TimerId>, EventQueue::EventId> timers_;
