@@ -158,7 +158,12 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
   if (drawn.first_site_loss && begins("rebuilt first site")) {
     demand_rebuilt_first_site(world, *drawn.first_site_loss, bound);
   }
-  if (drawn.disaster && begins("lost disks")) demand_true_state(world, *drawn.disaster, bound);
+  if (!drawn.disaster || !begins("lost disks")) return;
+  // This phase begins with the votes of all, which one that left alone under old rules never gives.
+  if (!exemptions::owes_quick_failover(Rules(drawn.world.rules)) && is_any_between_views(world)) {
+    return world.miss_premise();
+  }
+  demand_true_state(world, *drawn.disaster, bound);
 }
 
 // Returns false if the run has stopped at a violation.

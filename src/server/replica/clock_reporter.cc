@@ -12,8 +12,7 @@ namespace {
 
 constexpr UnixMs kPatienceMs = ClockReporter::kPatience / 1ms;
 constexpr UnixMs kFarAheadMs = 10'000;  // A smaller error soon ceases to matter.
-// Agreed time stands still during a rest if those that it relies on fail, so a rest is short.
-constexpr Duration kLongestRest = 3s;
+constexpr Duration kLongestRest = 10s;
 constexpr UnixMs kTickMs = 1000;
 constexpr UnixMs kIntervalMs = ClockReporter::kInterval / 1ms;
 
@@ -53,6 +52,8 @@ std::optional<verify::CheckedUpdate> ClockReporter::on_timer(UnixMs clock) {
   if (busy_since_ == 0 || busy_since_ > clock) busy_since_ = clock;
   lag_ms_ = std::min(lag_at(clock), clock - busy_since_);
   if (std::exchange(position_, execution_.position()) != execution_.position()) since_batch_ = 0ms;
+  const UnixMs tick = execution_.clock().now() / kTickMs;
+  if (std::exchange(tick_, tick) != tick) since_tick_ = 0ms;
   const UnixMs due = due_at(clock).value_or(clock + kIntervalMs);
   auto made = due <= clock ? report(clock) : std::nullopt;
   wait(due <= clock ? kInterval : std::min(due - clock, kIntervalMs) * 1ms);
@@ -89,8 +90,9 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
     probe<"clock reported to remove expired keys">();
     return clock;
   }
-  // If its last report was slow, those of the others are probably under way and not lost.
-  const bool leaves_tick = !is_relied_on && rest_ > kPatience && !awaits_report();
+  // If its last report was slow and agreed time moves, those of the others are late and not lost.
+  const bool leaves_tick =
+      !is_relied_on && rest_ > kPatience && !awaits_report() && since_tick_ < 2 * kPatience;
   const auto next = next_deadline(std::max({agreed, own, has_just_reported ? reported_ : 0}),
                                   execution_.clock().ticks() && !leaves_tick);
   if (!next) return std::nullopt;
@@ -149,6 +151,7 @@ std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
 void ClockReporter::wait(Duration time) {
   since_report_ += time;
   since_batch_ += time;
+  since_tick_ += time;
   rest_ = std::clamp(awaits_report() ? rest_ + 2 * time : rest_ - time, Duration(0), kLongestRest);
   timer_.restart(time);
 }

@@ -61,9 +61,11 @@ class ClockReporter {
   UnixMs lag_ms_ = 0;
   UnixMs busy_since_ = 0;  // the clock when it last began to have work, or 0 while it has none
   Sequence position_ = 0;
+  UnixMs tick_ = 0;  // The whole seconds of agreed time, when it last looked.
   // These are sums of timer periods, because the time of day may jump.
   Duration since_report_ = kPatience;
   Duration since_batch_{0};
+  Duration since_tick_{0};
   Duration rest_{0};  // It grows while a report is under way, and shrinks half as fast afterwards.
 };
 

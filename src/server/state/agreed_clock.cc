@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <ranges>
 #include <utility>
 
 #include "common/probe.h"
@@ -17,6 +18,23 @@ constexpr std::size_t kLeastClocks = 2;
 UnixMs reached_by(std::size_t count, std::vector<UnixMs> times) {
   std::ranges::sort(times, std::greater());
   return times.empty() ? 0 : times[std::min(count, times.size()) - 1];
+}
+
+// Returns as few of `servers` as suffice to advance the time, which all of them together can.
+std::set<Bytes> fewest_of(const std::set<Bytes>& servers, const ClockQuorums& quorums) {
+  std::set<Bytes> kept;
+  std::uint32_t sites = 0;
+  for (const ClockQuorums::Site& site : quorums.sites) {
+    std::vector<Bytes> own = site.servers;
+    std::erase_if(own, [&servers](const Bytes& key) { return !servers.contains(key); });
+    if (own.size() < site.needed) continue;
+    kept.insert_range(own | std::views::take(site.needed));
+    if (++sites == quorums.sites_needed) break;
+  }
+  for (const Bytes& key : servers) {
+    if (kept.size() < kLeastClocks) kept.insert(key);
+  }
+  return kept;
 }
 
 }  // namespace
@@ -61,6 +79,8 @@ void AgreedClock::report(const Bytes& server, UnixMs clock) {
   for (const auto& [key, reading] : readings_) {
     if (reading >= now_) setters_.insert(key);
   }
+  // Each of them costs an update in every second, and a spare one would remain for ever.
+  if (ticks_) setters_ = fewest_of(setters_, quorums_);
 }
 
 UnixMs AgreedClock::reading_of(const Bytes& server) const {

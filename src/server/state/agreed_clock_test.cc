@@ -57,6 +57,19 @@ TEST(AgreedTime, NeverGoesBackAndForgetsAWrongClockThatWasCorrected) {
   EXPECT_EQ(clock.now(), 100U);
 }
 
+TEST(AgreedTime, TicksWithNoMoreServersThanItNeeds) {
+  AgreedClock clock = clock_of(4, 2, 4, 2);
+  clock.start_ticking();
+  for (const char* server : {"00", "10", "11", "12", "13", "31", "32"}) clock.report(server, 100);
+  for (const char* server : {"10", "11", "31", "32"}) EXPECT_TRUE(clock.relies_on(server));
+  for (const char* server : {"00", "12", "13"}) EXPECT_FALSE(clock.relies_on(server));
+
+  AgreedClock unsuspecting = clock_of(3, 1, 1, 1);
+  unsuspecting.start_ticking();
+  for (const char* server : {"10", "20"}) unsuspecting.report(server, 100);
+  EXPECT_TRUE(unsuspecting.relies_on("10") && unsuspecting.relies_on("20"));
+}
+
 TEST(AgreedTime, OutlastsItsEpochWhoseServersDoNotCountInTheNext) {
   AgreedClock before = clock_of(2, 1, 1, 1);
   before.report("10", 9000);

@@ -214,6 +214,15 @@ std::optional<Duration> demand_writes(World& world, const std::vector<SiteId>& s
   return std::nullopt;
 }
 
+bool is_any_between_views(const World& world) {
+  return std::ranges::any_of(world.chain().current().members(), [&](const epochs::Member& member) {
+    Machine& host = world.cluster().host(member.key);
+    if (!is_correct_member(world, member) || !host.running()) return false;
+    const wire::StatusReply status = host.server().status();
+    return status.local_changing() || status.wide_changing();
+  });
+}
+
 bool demand_all_votes(World& world) {
   const Duration bound = failover_bound(world);
   Duration end = world.now() + bound;
