@@ -153,6 +153,8 @@ void ClockReporter::wait(Duration time) {
   since_batch_ += time;
   since_tick_ += time;
   rest_ = std::clamp(awaits_report() ? rest_ + 2 * time : rest_ - time, Duration(0), kLongestRest);
+  // A stall leaves agreed time behind, and a Byzantine server could keep it there during a rest.
+  if (since_batch_ >= kPatience) rest_ = 0ms;
   timer_.restart(time);
 }
 
