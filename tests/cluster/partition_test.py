@@ -56,11 +56,14 @@ class Partition(HttpCase):
 
 
 class Stall(HttpCase):
+    local = "pbft"
     sites = 1
     clients = ("strict",)
 
     def test_a_resend_and_a_write_behind_its_timeout_are_not_executed(self):
-        port = self.cluster.start_gateway(0, "strict", "--write-timeout", "2s")
+        http = free_ports(1)[0]
+        port = self.cluster.start_gateway(0, "strict", "--write-timeout", "2s", "--http", str(http))
+        wait_for("the gateway is ready", lambda: fetch(http, "/ready")[0] == 200)
         waiting = self.enterContext(Redis("127.0.0.1", port, PATIENCE_S))
         waiting.command("SET", "count", 0)
         for server in 2, 3:

@@ -20,7 +20,7 @@ class PostponedBatches : public PaceCase {
   // Returns the longest wait of the leader site's clients, who write again as soon as they can.
   // On these links, the pause between proposals exceeds the allowance of a local leader.
   double round_trips_for_a_write(ClusterConfig config) {
-    constexpr Duration kLatency = 300ms;
+    constexpr Duration kLatency = 310ms;
     config.topology.wide.latency = kLatency;
     begin(config, with_users(90));
     run(5s);  // The windows for bodies grow meanwhile.
