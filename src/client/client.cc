@@ -338,6 +338,7 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
 void Client::take_timed_result(RequestId id, Request& request, const wire::Reply& reply,
                                Output& out) {
   const auto timed = wire::read_timed_result(reply.result());
+  request.session = 0;  // It is free for others, however this request ends.
   if (!timed) return complete(id, unknown_outcome("the servers' answer makes no sense"), 0, out);
   windows_.on_answer(request.window, request.asked_at, timed->agreed, time_);
   if (timed->result) {
@@ -347,7 +348,6 @@ void Client::take_timed_result(RequestId id, Request& request, const wire::Reply
   ++refusals_;
   seen_ = std::max(seen_, reply.sequence());
   servers_.end_update(id, false);
-  request.session = 0;  // It is free for others.
   request.signed_message.reset();
   request.was_sent = false;
   request.is_refused = true;

@@ -227,6 +227,22 @@ TEST_F(ClientTest, IgnoresWhatItDidNotAskFor) {
   EXPECT_TRUE(out_.sends.empty());
 }
 
+// Only a Byzantine site answers a write that has a window without agreed time.
+TEST_F(ClientTest, AnAnswerThatMakesNoSenseLeavesTheSessionUsable) {
+  Options with_windows = options({2, 3}, servers_, {});
+  with_windows.margin = 3s;
+  client_ = Client(with_windows);
+  for (ServerIndex server = 0; server < servers_; ++server) client_.connected(server, out_);
+  for (const std::uint64_t timestamp : {1U, 2U}) {
+    submit();
+    const wire::Update update = update_of(last_send());
+    EXPECT_EQ(update.timestamp(), timestamp);
+    for (const ServerIndex server : {0U, 1U}) reply(server, update, timestamp, "x");
+    ASSERT_EQ(out_.completions.size(), timestamp);
+    EXPECT_EQ(out_.completions.back().result.error().code, ErrorCode::kUnknown);
+  }
+}
+
 // --- what is slow is not multiplied
 
 TEST_F(ClientTest, AReadIsRepeatedOnlyWhenServersHavePassedItOver) {

@@ -5,7 +5,6 @@ steward_library(gateway
     commands/config_commands.cc commands/describe.cc commands/local_commands.cc
     commands/login_commands.cc commands/replies.cc commands/selection.cc
     connection/backlog.cc connection/blocking_pop.cc connection/buffers.cc connection/client.cc
-    connection/client_tls.cc
     connection/common.cc connection/connection.cc connection/element_returns.cc
     connection/outstanding_pops.cc connection/packer.cc connection/popped_elements.cc
     connection/reply_slots.cc connection/resends.cc connection/scheduler.cc connection/users.cc

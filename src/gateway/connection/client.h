@@ -44,7 +44,9 @@ class Client : public std::enable_shared_from_this<Client> {
   const Connection& connection() const { return *connection_; }
   // The request has left. If it can be taken for the original of a resend, the next tick notes it.
   void note_sent_write();
-  void watch_write(bool after_freeze);
+  void watch_write(bool after_freeze) {
+    if (client_wait_.begin_to_watch(after_freeze) && has_sent_write_) note_sent_write();
+  }
 
   // Call it when the gateway begins to stop.
   void refuse_pop();
@@ -93,7 +95,10 @@ class Client : public std::enable_shared_from_this<Client> {
   void work(Budget& budget);
   void begin_request(Connection::Request request);
   void schedule_request();
-  void end_pause();
+  // The request may have been refused meanwhile, because it was overdue or the gateway stops.
+  void end_pause() {
+    if (is_paused_) schedule_request();
+  }
   void hold_write();
   void release_write();
   void refuse_write();

@@ -1,37 +1,31 @@
 #include "sim/workloads/site_clients.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "client/cluster_options.h"
 #include "common/probe.h"
-#include "wire/sessions.h"
+#include "service/exchange/exchange.h"
+#include "sim/checks/liveness.h"
+#include "sim/exemptions.h"
+#include "sim/workloads/client_setup.h"
+#include "wire/pack.h"
 
 namespace steward::sim {
 namespace {
 
-constexpr std::size_t kMostOperators = 8;
+constexpr std::uint64_t kCounters = CounterFloors::kCounters;
+constexpr Duration kPauseAfterFailure{100'000};
+constexpr std::size_t kSmallUpdateBytes = 5 << 10;  // docs/protocols/clients.md#limits
+constexpr Duration kResultIsAwaitedFor = 50s;       // It is a minute, less the lag of agreed time.
+constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
 
-std::uint32_t users_of(SiteId site, std::size_t sites, const Workload& workload) {
-  if (!workload.total_users) return workload.users;
-  return static_cast<std::uint32_t>((*workload.total_users + sites - 1 - site) / sites);
-}
-
-client::Options client_options(SiteId site, const Environment& env, const Workload& workload) {
-  client::Options options = client::options_for(env.config, site);
-  options.client = env.keys.clients[site]->public_key();
-  options.read_receipt = client::receipt_reader(env.config, site, env.keys.directory);
-  options.max_outstanding =
-      users_of(site, env.config.sites.size(), workload) + kMostOperators + workload.other_requests;
-  if (!workload.as_gateway) options.few_timeout = Duration(0);
-  if (!workload.has_windows) options.margin = Duration(0);
-  return options;
-}
-
-// A process that has its key to itself has no origin.
-Bytes origin_of(const Workload& workload, std::size_t process) {
-  if (workload.processes == 1 && !workload.first_process) return {};
-  return Bytes(wire::kOriginBytes, static_cast<char>(workload.first_process.value_or(0) + process));
+void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
+  kv::Command& command = *request.add_commands();
+  for (const BytesView arg : args) command.add_args(arg.data(), arg.size());
 }
 
 SiteClients::Completed with_result(SiteClients::Done done) {
@@ -66,18 +60,10 @@ bool SiteClients::idle() const {
                      [](const client::Client& one) { return one.outstanding() == 0; });
 }
 
-ServerId SiteClients::beside(std::size_t process) const {
-  return {site_, workload_.is_spread ? static_cast<ServerIndex>(process) : 0};
-}
-
 // The rule is that of server/runtime/client_connections.h.
 bool SiteClients::is_for(std::size_t process, const wire::Reply& reply) const {
   const Bytes origin = origin_of(workload_, process);
   return origin.empty() || reply.origin().empty() || reply.origin() == origin;
-}
-
-ServerIndex SiteClients::index_of(const Bytes& server) const {
-  return static_cast<ServerIndex>(std::ranges::find(servers_, server) - servers_.begin());
 }
 
 ServerId SiteClients::id_of(const Bytes& server) const {
@@ -199,6 +185,171 @@ void SiteClients::take(std::size_t process, const Bytes& from, const wire::Clien
   perform(clients_[process], std::move(output));
 }
 
+void SiteClients::start() {
+  has_started_ = true;
+  stopped_ = false;
+  for (std::size_t user = 0; user < users_.size(); ++user) {
+    const auto place = static_cast<std::int64_t>(user);
+    const Duration begin = workload_.spread * place / static_cast<std::int64_t>(users_.size());
+    if (begin == Duration(0)) {
+      ask(user);
+    } else {
+      env_.events.after(begin, [this, user] { ask(user); });
+    }
+  }
+}
+
+std::optional<Duration> SiteClients::waiting_since() const {
+  std::optional<Duration> since;
+  for (const User& user : users_) {
+    if (user.waiting && (!since || user.asked < *since)) since = user.asked;
+  }
+  return since;
+}
+
+std::optional<SiteClients::WaitingRequest> SiteClients::oldest_request() const {
+  std::optional<WaitingRequest> oldest;
+  const auto consider = [&](Duration since, bool is_update, const Bytes& payload,
+                            const std::string& sender) {
+    if (oldest && oldest->since <= since) return;
+    const std::string what =
+        payload.empty() ? "an operator's command"
+                        : fmt::format("{} of {} bytes by {}", is_update ? "an update" : "a read",
+                                      payload.size(), sender);
+    oldest = WaitingRequest{since, fmt::format("{} in site {}", what, site_)};
+  };
+  for (std::size_t i = 0; i < users_.size(); ++i) {
+    const User& user = users_[i];
+    if (user.waiting) consider(user.asked, !user.reading, user.payload, fmt::format("user {}", i));
+  }
+  for (const auto& [token, one] : asked_) {
+    if (one.since) consider(*one.since, one.update, one.payload, "another workload");
+  }
+  return oldest;
+}
+
+void SiteClients::watch_waits() {
+  watched_since_ = env_.events.now();
+  for (User& user : users_) user.longest = Duration(0);
+}
+
+std::vector<Duration> SiteClients::longest_waits() const {
+  std::vector<Duration> waits;
+  for (const User& user : users_) {
+    waits.push_back(user.waiting ? std::max(user.longest, waited(user)) : user.longest);
+  }
+  return waits;
+}
+
+Duration SiteClients::waited(const User& user) const {
+  const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
+  const Duration allowed = fairness_allowance(env_.config);
+  Duration pause =
+      exemptions::time_to_repeat(env_.config, user.payload.size() <= kSmallUpdateBytes);
+  // Only a request from the time of the faults can have backed off beyond its client's estimate.
+  if (user.asked >= watched_since_) pause = std::min(pause, user.extra_delay);
+  return wait <= allowed + pause ? std::min(wait, allowed) : wait;
+}
+
+void SiteClients::ask(std::size_t index) {
+  User& user = users_[index];
+  if (stopped_ || user.waiting) return;  // A second start() may have cut its pause short.
+  user.request = ++requests_ * env_.config.sites.size() + site_;
+  env_.events.set_hops({.request = user.request});
+  user.waiting = true;
+  ++user.operations;
+  user.asked = env_.events.now();
+  user.agreed_when_asked = env_.checker.agreed_time();
+  // Spread evenly, with no need for chance.
+  user.reading = user.operations * workload_.read_percent / 100 !=
+                 (user.operations - 1) * workload_.read_percent / 100;
+  // Every fourth user keeps to the form with which it began, as the logs of release 0.3 show it.
+  const ClusterConfig& believed =
+      follows_graph(index) ? watch_->chain().current().config : env_.config;
+  user.is_tracked = believed.accountability.enabled;
+  user.payload = with_provenance(index, user.reading ? read_payload(user) : write_payload(user),
+                                 !user.reading);
+  user.packed = workload_.as_gateway && !user.reading && env_.checker.rules().has(Feature::kPacks);
+  if (user.packed) {
+    const Bytes between = with_provenance(index, packed_read_payload(user), false);
+    user.payload = wire::pack_of({user.payload, between, user.payload});
+  }
+  client::Client& client = process_at(index);
+  user.extra_delay = client.extra_delay();
+  client::Output output;
+  if (user.reading && workload_.reads_linearizably) {
+    user.floors = env_.checker.counter_floors();
+    client.query_linearizable(user.payload, user.seen, index, workload_.deadline, output);
+  } else if (user.reading) {
+    client.query(user.payload, user.seen, index, workload_.deadline, output);
+  } else {
+    client.submit(user.payload, index, workload_.deadline, output, user.packed);
+  }
+  perform(client, std::move(output));
+}
+
+Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update) {
+  if (!users_[user].is_tracked) {
+    // Until a graph has been stopped, no user says that it can track.
+    const auto had_graph = [](const auto& epoch) { return epoch->config.accountability.enabled; };
+    kv::Request flag;
+    flag.set_can_track(follows_graph(user) &&
+                       std::ranges::any_of(watch_->chain().epochs(), had_graph));
+    return payload + flag.SerializeAsString();
+  }
+  return kv::payload_of(std::move(payload), {update, true, "user" + std::to_string(user)},
+                        &users_[user].provenance);
+}
+
+Bytes SiteClients::write_payload(User& user) {
+  if (workload_.update) return workload_.update(next_nonce_++ * env_.config.sites.size() + site_);
+  const std::string key = "u" + std::to_string(site_) + "." + std::to_string(user.name);
+  user.writing = std::to_string(user.operations) + ":";
+  kv::Request request;
+  add_command(request, {"SET", key, user.writing});
+  add_command(request, {"INCR", "c" + std::to_string(user.operations % kCounters)});
+  const std::size_t bytes = request.ByteSizeLong();
+  if (bytes < workload_.payload_bytes) {
+    user.writing.append(workload_.payload_bytes - bytes, 'x');
+    request.mutable_commands(0)->set_args(2, user.writing);
+  }
+  if (workload_.has_large_results) {
+    for (std::size_t read = 0; read <= limits::kSmallResultBytes; read += user.writing.size()) {
+      add_command(request, {"GET", key});
+    }
+  }
+  if (workload_.reserves) {
+    add_command(request, {"GET", key});
+    request.set_atomic(true);
+    const bool is_enough = user.operations % 3 != 0;
+    request.set_reserved_bytes(kRoomForWrites + (is_enough ? workload_.payload_bytes : 0));
+  }
+  return request.SerializeAsString();
+}
+
+// Different from every other payload, as it may end up being ordered.
+Bytes SiteClients::read_payload(const User& user) {
+  kv::Request request;
+  add_command(request, {"GET", "u" + std::to_string(site_) + "." + std::to_string(user.name)});
+  add_command(request,
+              {"EXISTS", "r" + std::to_string(site_) + "." + std::to_string(next_nonce_++)});
+  for (std::uint64_t i = 0; workload_.reads_counters && i < kCounters; ++i) {
+    add_command(request, {"GET", "c" + std::to_string(i)});
+  }
+  return request.SerializeAsString();
+}
+
+// Every other one reads the counters as alternatives, where that makes a difference.
+Bytes SiteClients::packed_read_payload(const User& user) {
+  if (!user.is_tracked || user.operations % 2 == 0 ||
+      !env_.checker.rules().has(Feature::kAlternativeReads)) {
+    return read_payload(user);
+  }
+  kv::Request request;
+  add_command(request, {"GETANY", "c0", "c1", "c2"});
+  return request.SerializeAsString();
+}
+
 void SiteClients::submit(Bytes payload, Done done, bool packed) {
   order(std::move(payload), with_result(std::move(done)), packed);
 }
@@ -294,6 +445,102 @@ void SiteClients::order_completed(const client::Completion& completion) {
     env_.checker.update_completed(one.payload, *completion.result, completion.sequence);
   }
   one.completed(completion);
+}
+
+void SiteClients::completed(const client::Completion& completion) {
+  if (completion.token >= users_.size()) return order_completed(completion);
+  User& user = users_[completion.token];
+  user.waiting = false;
+  const Duration latency = env_.events.now() - user.asked;
+  user.longest = std::max(user.longest, waited(user));
+  Duration pause = workload_.think;
+  if (!completion.result) {
+    ++failed_;
+    check_failure(user, completion.result.error());
+    if (env_.tell) {
+      env_.tell("clients of site " + std::to_string(site_),
+                "give up a request after " + std::to_string(latency.count() / 1000) + " ms");
+    }
+    pause += kPauseAfterFailure;
+    if (!user.reading) {
+      user.name = next_name_++;  // what the old key holds is not known
+      user.stored.clear();
+    }
+  } else if (user.reading) {
+    read_latencies_.push_back(latency);
+    if (!deceived_) check_read(user, *completion.result, completion.sequence);
+  } else {
+    update_latencies_.push_back(latency);
+    if (env_.events.hops().request == user.request) update_hops_.push_back(env_.events.hops());
+    write_completed(user, *completion.result, completion.sequence);
+  }
+  if (completion.result && !user.packed && user.is_tracked) {
+    (void)user.provenance.result(*completion.result);
+  }
+  user.seen = std::max(user.seen, completion.sequence);
+  env_.events.after(pause, [this, index = completion.token] { ask(index); });
+}
+
+// Servers count the time of a result in agreed time, which stands at 0 before the first tick.
+void SiteClients::check_failure(const User& user, const Error& error) const {
+  const bool is_awaited = workload_.has_windows && user.agreed_when_asked > 0 &&
+                          env_.events.now() - user.asked < kResultIsAwaitedFor;
+  if (is_awaited && !deceived_ && error.message.contains("too large to be kept")) {
+    env_.checker.violation("results: a client has lost a result that it awaited");
+  }
+}
+
+void SiteClients::write_completed(User& user, const Bytes& result, Sequence sequence) {
+  if (deceived_) return;
+  env_.checker.update_completed(user.payload, result, sequence);
+  const std::vector<BytesView> parts =
+      user.packed ? wire::parts_of(result) : std::vector<BytesView>{result};
+  if (user.packed && user.is_tracked) {
+    for (const BytesView part : parts) (void)user.provenance.result(part);
+  }
+  if (!workload_.update && !parts.empty()) {
+    const auto response = kv::response_in(Bytes(parts.front()), user.is_tracked);
+    STEWARD_CHECK(response.ok() || !workload_.reserves || !user.is_tracked);
+    if (response && !user.is_tracked && response->stop() == kv::STOP_NEEDS_TRACKING) return;
+    if (response && workload_.reserves && response->discarded()) return;
+    if (response && response->values_size() >= 2) {
+      env_.checker.counter_floors().note(user.operations % kCounters,
+                                         response->values(1).integer());
+    }
+  }
+  user.stored = user.writing;
+}
+
+void SiteClients::check_read(const User& user, const Bytes& result, Sequence sequence) {
+  const auto response = kv::response_in(result, user.is_tracked);
+  if (response && !user.is_tracked && response->stop() == kv::STOP_NEEDS_TRACKING) return;
+  const bool sound = response && response->values_size() >= 2;
+  if (!sound || (response->values(0).bulk() != user.stored && !may_lose_writes_)) {
+    env_.checker.violation("reads: a client does not find its own write at sequence " +
+                           std::to_string(sequence));
+  }
+  if (sound && workload_.reads_linearizably) check_linearizable(user, *response);
+  if (sequence > env_.checker.agreed()) {
+    env_.checker.violation("reads: a client is answered from sequence " + std::to_string(sequence) +
+                           ", which no server has executed");
+  }
+  if (sequence < user.seen) {
+    env_.checker.violation("reads: a client that has seen sequence " + std::to_string(user.seen) +
+                           " was answered from " + std::to_string(sequence));
+  }
+}
+
+// The counters follow the user's own key and the nonce.
+void SiteClients::check_linearizable(const User& user, const kv::Response& response) {
+  for (int i = 2; i < response.values_size() && !may_lose_writes_; ++i) {
+    const auto counter = static_cast<std::size_t>(i - 2);
+    const std::int64_t found = std::strtoll(response.values(i).bulk().c_str(), nullptr, 10);
+    env_.checker.counter_floors().note(counter, found);
+    if (found >= user.floors.of(counter)) continue;
+    env_.checker.violation(
+        fmt::format("reads: a linearizable read finds {} in a counter that had reached {}", found,
+                    user.floors.of(counter)));
+  }
 }
 
 void SiteClients::send(std::size_t process, const client::Send& send) {

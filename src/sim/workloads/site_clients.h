@@ -70,7 +70,9 @@ class SiteClients {
 
   // Connections to the servers of the site, or with cross-site answers to all.
   bool talks_to(const Bytes& server) const { return std::ranges::count(servers_, server) > 0; }
-  ServerId beside(std::size_t process) const;  // a server in the same place
+  ServerId beside(std::size_t process) const {
+    return {site_, workload_.is_spread ? static_cast<ServerIndex>(process) : 0};
+  }  // a server in the same place
   bool is_for(std::size_t process, const wire::Reply& reply) const;
   void connected(const Bytes& server);
   void disconnected(const Bytes& server);
@@ -163,7 +165,9 @@ class SiteClients {
     wire::ClientMessage message;
   };
 
-  ServerIndex index_of(const Bytes& server) const;
+  ServerIndex index_of(const Bytes& server) const {
+    return static_cast<ServerIndex>(std::ranges::find(servers_, server) - servers_.begin());
+  }
   ServerId id_of(const Bytes& server) const;
   ClusterConfig believed_config() const;
   void list_servers();
