@@ -193,20 +193,6 @@ TEST_F(EntryChoice, AFailedServerReturnsAfterDoublingPauses) {
   }
 }
 
-// A restarted leader keeps updates until it hears of the next view.
-TEST_F(EntryChoice, AServerThatHasJustReturnedIsTheSecondChoice) {
-  begin(0);
-  servers_.disconnect(1);
-  servers_.set_time(10s);
-  servers_.connect(1);
-  servers_.heard(1);
-  servers_.set_time(13s);
-  EXPECT_EQ(servers_.best(1, {}), 2U);
-  EXPECT_EQ(servers_.best(1, {0, 2, 3}), 1U);
-  servers_.set_time(14s);
-  EXPECT_EQ(servers_.best(1, {}), 1U);
-}
-
 TEST(EntryOfAClient, IsBlamedAlthoughItDisconnectsBeforeTheAnswer) {
   Client client({.client = "key", .trust = Trust({SiteTrust{4, {2, 3}}}), .origin = {}});
   Output out;

@@ -9,9 +9,6 @@ namespace {
 
 // A failure is taken to cost the default of T0.
 constexpr Duration kLossByFailure = 2s;
-// A restarted leader takes itself for the leader, and keeps updates, until its peers have connected
-// and it has heard of the next view. That takes up to three status intervals.
-constexpr Duration kTimeToRejoin = 4s;
 
 EntryPace pace_of(const SiteTrust& site) {
   const std::uint32_t entries = site.trusted_nodes > 0 ? site.trusted_nodes : site.servers;
@@ -37,16 +34,12 @@ void Servers::set_time(Duration time) {
 
 bool Servers::connect(ServerIndex server) {
   if (trust_.answers(server)) answering_.insert(server);
-  if (std::exchange(servers_[server].was_lost, false)) {
-    servers_[server].ready_at = time_ + kTimeToRejoin;
-  }
   return connected_.insert(server).second;
 }
 
 bool Servers::disconnect(ServerIndex server) {
   if (connected_.erase(server) == 0) return false;
   answering_.erase(server);
-  servers_[server].was_lost = true;
   return true;
 }
 
@@ -99,7 +92,7 @@ ServerList Servers::all_best(std::uint64_t turn, const std::set<ServerIndex>& bu
     const std::size_t site = trust_.site_of(one);
     const bool is_suspect = failed[site] >= trust_.sites()[site].thresholds.one_correct;
     return std::tuple(std::ranges::count(avoided_, one), is_suspect, tried[site], site != 0,
-                      is_slow(one, time_), servers_[one].silent, time_ < servers_[one].ready_at);
+                      is_slow(one, time_), servers_[one].silent);
   };
   ServerList found;
   for (std::size_t i = 0; i < servers_.size(); ++i) {

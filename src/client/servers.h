@@ -71,8 +71,6 @@ class Servers {
     Moment heard = 0;
     bool silent = false;
     Avoidance after_failure;
-    bool was_lost = false;
-    Duration ready_at{0};  // Until then it may still be starting.
   };
 
   // Those that are equally good, in the order of their indices from `turn` on.

@@ -32,7 +32,12 @@ void Dialer::stop() {
   connection_.reset();
 }
 
+void Dialer::hurry() {
+  if (is_pausing_ && !stopped_) dial();
+}
+
 void Dialer::dial() {
+  is_pausing_ = false;
   limit_step();
   lookup_.emplace(context_, target_.host, [this](const Result<Addresses>& found) {
     shared_from_this()->on_resolved(found);
@@ -112,11 +117,12 @@ void Dialer::again() { dial_within(std::exchange(backoff_, std::min(2 * backoff_
 
 void Dialer::dial_within(Duration pause) {
   std::random_device random;
+  is_pausing_ = true;
   timer_.expires_after(
       Duration(std::uniform_int_distribution(pause.count() / 2, pause.count())(random)));
   timer_.async_wait([weak = weak_from_this()](const SocketError& error) {
     const auto self = weak.lock();
-    if (self && !error && !self->stopped_) self->dial();
+    if (self && !error) self->hurry();
   });
 }
 

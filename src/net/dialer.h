@@ -45,6 +45,8 @@ class Dialer final : public std::enable_shared_from_this<Dialer>, private Connec
          Duration limit, std::shared_ptr<Traffic> traffic, Owner& owner);
 
   void start() { dial(); }
+  // Ends the pause before the next attempt, if there is one.
+  void hurry();
 
   // Closes. No callback comes after it; the owner may go.
   void stop();
@@ -77,6 +79,7 @@ class Dialer final : public std::enable_shared_from_this<Dialer>, private Connec
   Duration backoff_ = kFirstBackoff;
   bool up_ = false;
   std::chrono::steady_clock::time_point up_since_;
+  bool is_pausing_ = false;
   bool timed_out_ = false;
   bool stopped_ = false;
 };

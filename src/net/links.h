@@ -92,7 +92,7 @@ struct LinksCallbacks {
   // That server has refused this one's link. It is called for each attempt to connect.
   std::function<void(ServerId by)> on_refused = {};
   // A server is lost when its connection has closed and the next attempt to connect has failed. It
-  // is called again when that server is connected.
+  // is called with false whenever a connection to that server has been made.
   std::function<void(ServerId, bool is_lost)> on_loss = {};
 };
 

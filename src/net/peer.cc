@@ -66,6 +66,12 @@ Peer::Peer(asio::io_context& context, ServerId id, Dialer::Target target,
 
 Peer::~Peer() { dialer_->stop(); }
 
+// A server that returns needs answers at once, and they travel on the other connection.
+void Peer::accept(ConnectionPtr connection) {
+  incoming_.accept(std::move(connection));
+  if (is_lost_) dialer_->hurry();
+}
+
 bool Peer::reserve(std::size_t bytes) {
   if (connected_ && bytes <= limits::kMaxFrameBytes) {
     if (queued_bytes_.fetch_add(bytes) + bytes <= max_queue_bytes_) return true;
@@ -187,7 +193,8 @@ void Peer::on_up(Connection& connection) {
   connection.send(hello_);
   incoming_.prefer(connection.peer_process());
   has_been_up_ = true;
-  if (std::exchange(is_lost_, false) && on_loss_) on_loss_(id_, false);
+  is_lost_ = false;
+  if (on_loss_) on_loss_(id_, false);
 }
 
 void Peer::on_down(bool was_up, const Backlog& unsent, const std::string& reason) {

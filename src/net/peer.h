@@ -53,7 +53,7 @@ class Peer final : private Dialer::Owner, private Incoming::Owner {
   // Its requests for bodies need a connection in the other direction.
   bool can_ask() const { return incoming_.connected() && !cut_; }
 
-  void accept(ConnectionPtr connection) { incoming_.accept(std::move(connection)); }
+  void accept(ConnectionPtr connection);
 
   // Every LinksOptions::call_interval.
   void tick() { incoming_.tick(); }

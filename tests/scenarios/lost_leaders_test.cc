@@ -65,6 +65,18 @@ TEST_P(LostLeaders, NeitherDoesOneThatFallsSilent) {
   }
 }
 
+// Outside the leader site, the leader may also be the only server that hears from other sites.
+TEST_P(LostLeaders, FollowersThatKnowOfNoWorkReplaceASilentLeaderInAboutThreeSeconds) {
+  for (const Duration think : {50ms, 1400ms}) {
+    for (Duration phase = 0ms; phase < 1s; phase += 230ms) {
+      start(think);
+      world_->run_for(phase);
+      world_->inject(Pause{{1, 0}});
+      EXPECT_LT(longest_wait(), 3200ms) << think / 1ms << " at " << phase / 1ms;
+    }
+  }
+}
+
 TEST_P(LostLeaders, NorDoesItPauseLargeWritesForLong) {
   for (const Duration phase : {0ms, 100ms, 200ms}) {
     start(50ms, 70'000);
@@ -154,6 +166,17 @@ TEST_F(QuietSite, RepeatsAVeryLargeWriteThatASilentServerHolds) {
   world_->clients(0).watch_waits();
   world_->run_for(12s);
   EXPECT_LT(world_->clients(0).longest_waits().at(0), kLongestPause);
+}
+
+// The new leader's status would otherwise come only after a second.
+TEST_F(LostLeader, LearnsOfItsSuccessorWhenItsPeersHaveConnectedAgain) {
+  for (const ServerIndex peer : {1U, 2U, 3U}) world_->machine({0, peer}).lose_peer({0, 0}, true);
+  world_->network().cut_server({0, 0}, true);
+  world_->run_for(1200ms);
+  world_->heal();
+  for (const ServerIndex peer : {1U, 2U, 3U}) world_->machine({0, peer}).lose_peer({0, 0}, false);
+  world_->run_for(20ms);
+  EXPECT_EQ(status({0, 0}).local_view(), 1U);
 }
 
 TEST_F(LostLeader, StaysIfTheFirstConnectionIsBack) {

@@ -4,6 +4,7 @@
 # cheapest. Each subject keeps its cheapest scenario in CI, however long that takes.
 set(ci_scenarios
   Architectures/ThinLinks.*
+  Architectures/LostLeaders.F*
   Architectures/LostLeaders.N*
   Architectures/WriteWindows.ABurst*
   MovingGateway.*

@@ -103,7 +103,7 @@ struct WorkExpected {
   bool expected = false;
 };
 
-// What this peer said on a reliable link may be missing: it was too much to keep.
+// Messages from or to this peer may be missing: they were too much to keep, or had no connection.
 struct LinkSkipped {
   PeerId peer = 0;
 };

@@ -52,7 +52,7 @@ struct Answered {
 };
 // The host is about to stop the server, and waits a while for step::Output::has_handed_over.
 struct Leaving {};
-// The connection to that server has closed and cannot be made again, or it is back.
+// The connection to that server has closed and cannot be made again, or a new one has been made.
 struct PeerLoss {
   ServerId peer;
   bool is_lost = false;

@@ -99,6 +99,7 @@ bool ComposedOrdering::load(const step::OrderingPages& pages) {
 }
 
 void ComposedOrdering::start(const std::optional<wire::StableCheckpoint>& installed) {
+  has_started_ = true;
   if (installed) executor_.report_installed(*installed);
   start_wait_.start({});
   executor_.resume();
@@ -173,6 +174,10 @@ void ComposedOrdering::on_pace_message(ServerId from, const wire::PaceMessage& i
 void ComposedOrdering::on_peer_loss(ServerId peer, bool is_lost) {
   shared_.conditions.on_loss(peer, Conditions::Loss::kClosed, is_lost);
   if (shared_.conditions.take_change()) router_.avoid(shared_.avoided_servers());
+  if (is_lost || peer.site != epoch_.self.site || !has_started_) return;
+  // A leader that returns would keep its clients' updates until it has heard of its successor.
+  probe<"returning server is told the view">();
+  executor_.step(agreement::LinkSkipped{peer.server});
 }
 
 void ComposedOrdering::on_agreement(ServerId from, const verify::LocalAgreement& in) {

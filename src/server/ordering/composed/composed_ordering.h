@@ -142,6 +142,7 @@ class ComposedOrdering final : public Ordering {
   std::optional<std::pair<View, bool>> skipped_in_;
   // The leader of this view has starved a queue during the restart handshake.
   std::optional<View> starved_in_;
+  bool has_started_ = false;
   bool work_expected_ = false;  // as the core was last told
   Sequence executed_ = 0;       // The service had come so far in the last step.
 };
