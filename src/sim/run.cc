@@ -160,9 +160,7 @@ void demand_rest(World& world, const DrawnRun& drawn, Duration bound, Duration s
   }
   if (!drawn.disaster || !begins("lost disks")) return;
   // This phase begins with the votes of all, which one that left alone under old rules never gives.
-  if (!exemptions::owes_quick_failover(Rules(drawn.world.rules)) && is_any_between_views(world)) {
-    return world.miss_premise();
-  }
+  if (is_any_left_behind(world)) return world.miss_premise();
   demand_true_state(world, *drawn.disaster, bound);
 }
 

@@ -84,6 +84,7 @@ void Checker::server_sent(ServerId server, const step::Outgoing& outgoing) {
     count_wide(server, outgoing, word->body);
     return site_said(word->site, word->body);
   }
+  note_proposal(server, outgoing);
   if (!exemptions::own_order_is_checked(gone_back_.contains(server.site))) return;
   sites_.server_sent(server, outgoing);
   if (const auto body = hierarchy_in(outgoing)) return server_said(server, *body, outgoing.body);
@@ -170,6 +171,21 @@ void Checker::site_went_back(SiteId site) {
   for (const auto& later : later_) later->gone_back_.insert(site);
 }
 
+void Checker::note_proposal(ServerId server, const step::Outgoing& outgoing) {
+  wire::AgreementMessage body;
+  if (outgoing.kind != wire::KIND_AGREEMENT || !outgoing.attachment ||
+      !body.ParseFromString(outgoing.body) || !body.has_pre_prepare()) {
+    return;
+  }
+  const auto& proposal = body.pre_prepare();
+  std::map<Slot, Bytes>& earlier = proposals_[server];
+  const Slot slot{proposal.sequence(), body.message_case(), proposal.view()};
+  if (earlier.emplace(slot, proposal.digest()).first->second != proposal.digest()) {
+    proposed_twice_.insert(server);
+  }
+  if (earlier.size() > kMaxSlots) earlier.erase(earlier.begin());
+}
+
 void Checker::server_voted(ServerId server, const Slot& slot, const Bytes& digest,
                            const Bytes& body) {
   Spoken& spoken = spoken_[server];
@@ -207,6 +223,10 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
       exemptions::may_drop_view_change(spoken_[server].is_copy, status.silent().empty());
   reached = {may_drop_view ? reached.view : status.local_view(), status.local_stable(),
              status.sequence()};
+  if (!exemptions::owes_quick_failover(Rules(status.rules())) &&
+      (status.local_changing() || status.wide_changing())) {
+    left_under_old_rules_[server] = {status.local_view(), status.wide_view()};
+  }
   sites_.server_status(server, status);
   for (const SiteId site : status.fork().sites()) {
     if (sites_.distrusts(site) || sites_.distrusts(server.site)) continue;
@@ -218,7 +238,7 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
     const bool guilty =
         evidence.has_site() ? sites_.distrusts(evidence.site()) : distrusts(accused);
     // The leader of a site that has gone back really has proposed twice for one place.
-    const bool has_forked = !evidence.has_site() && spoken_[accused].is_copy &&
+    const bool has_forked = !evidence.has_site() && proposed_twice_.contains(accused) &&
                             evidence.offence() == wire::OFFENCE_TWO_PROPOSALS &&
                             !exemptions::own_order_is_checked(gone_back_.contains(server.site));
     if (guilty || has_forked) continue;
@@ -227,6 +247,14 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
                                    : "server " + to_string(accused)) +
               " " + wire::to_string(evidence.offence()));
   }
+}
+
+bool Checker::is_left_behind(ServerId server, const wire::StatusReply& status) const {
+  const auto left = left_under_old_rules_.find(server);
+  if (left == left_under_old_rules_.end()) return false;
+  const auto [local, wide] = left->second;
+  return (status.local_changing() && status.local_view() == local) ||
+         (status.wide_changing() && status.wide_view() == wide);
 }
 
 void Checker::server_executed(ServerId server, const step::Executed& executed) {

@@ -92,6 +92,8 @@ class Checker {
   // Its servers must still execute only the true history.
   void site_went_back(SiteId site);
   void server_status(ServerId server, const wire::StatusReply& status);
+  // Whether it, or its site, still changes to a view that it began to change to under old rules.
+  bool is_left_behind(ServerId server, const wire::StatusReply& status) const;
   void server_executed(ServerId server, const step::Executed& executed);
   void server_ordered(ServerId server, const step::Ordered& ordered);
   void server_at(ServerId server, Sequence sequence, const crypto::Digest& state);
@@ -167,6 +169,7 @@ class Checker {
   void site_voted(SiteId site, Sequence sequence, View view, const Bytes& digest);
   void count_wide(ServerId server, const step::Outgoing& outgoing,
                   const wire::hierarchy::SiteMessage& body);
+  void note_proposal(ServerId server, const step::Outgoing& outgoing);
   void server_voted(ServerId server, const Slot& slot, const Bytes& digest, const Bytes& body);
   void execute_update(Sequence sequence, const Bytes& signed_update);
 
@@ -182,10 +185,13 @@ class Checker {
   Sequence agreed_ = 0;
   std::map<Sequence, crypto::Digest> batches_;
   std::map<Sequence, crypto::Digest> states_;
-  std::map<ServerId, Sequence> executed_;                           // since its last start
-  std::map<ServerId, Reached> reached_;                             // the same
-  std::map<ServerId, Spoken> spoken_;                               // since it was made
-  std::map<ServerId, Spoken> backed_up_;                            // as it was then
+  std::map<ServerId, Sequence> executed_;                // since its last start
+  std::map<ServerId, Reached> reached_;                  // the same
+  std::map<ServerId, Spoken> spoken_;                    // since it was made
+  std::map<ServerId, Spoken> backed_up_;                 // as it was then
+  std::map<ServerId, std::map<Slot, Bytes>> proposals_;  // whatever became of its disk
+  std::set<ServerId> proposed_twice_;
+  std::map<ServerId, std::pair<View, View>> left_under_old_rules_;  // the local and the wide view
   std::map<std::tuple<Sequence, View, std::string>, Bytes> words_;  // digests that sites signed
   std::map<std::tuple<Sequence, View, Bytes>, std::set<SiteId>> voters_;  // for a batch there
   std::map<Sequence, std::pair<View, Bytes>> ordered_;                    // since which view

@@ -214,12 +214,11 @@ std::optional<Duration> demand_writes(World& world, const std::vector<SiteId>& s
   return std::nullopt;
 }
 
-bool is_any_between_views(const World& world) {
+bool is_any_left_behind(const World& world) {
   return std::ranges::any_of(world.chain().current().members(), [&](const epochs::Member& member) {
     Machine& host = world.cluster().host(member.key);
     if (!is_correct_member(world, member) || !host.running()) return false;
-    const wire::StatusReply status = host.server().status();
-    return status.local_changing() || status.wide_changing();
+    return host.checker().is_left_behind(member.id, host.server().status());
   });
 }
 

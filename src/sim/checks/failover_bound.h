@@ -58,7 +58,7 @@ std::vector<SiteId> sites_with_clients(const World& world);  // It omits Byzanti
 // correct server that awaits no operator votes in the views of its peers. If that miss is excused,
 // the servers have the time for recovery instead.
 bool demand_all_votes(World& world);
-// Whether a correct server or its site is changing a view.
-bool is_any_between_views(const World& world);
+// Whether Checker::is_left_behind() holds of a correct server.
+bool is_any_left_behind(const World& world);
 
 }  // namespace steward::sim
