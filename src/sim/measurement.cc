@@ -222,9 +222,6 @@ Result<OverloadMeasurement> measure_overload(const ClusterConfig& config, Measur
   if (options.processor_slowdown > 1) {
     watch.prompt = kPromptOnSlowProcessors;
     run_overload(world, {.writers = 0, .duration = kWarmUpOfSlowProcessors}, watch);
-  } else {
-    // In a cluster that is in use, agreed time ticks and the clients know it.
-    run_overload(world, {.writers = 0, .duration = kRestBeforeOverload}, {.calm = 0s});
   }
   return OverloadMeasurement{run_overload(world, load, watch), count_view_changes(world),
                              count_slow_holders(world), world.checker().violations()};

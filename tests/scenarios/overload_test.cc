@@ -308,8 +308,6 @@ class ThinLinks : public WorldCase, public testing::WithParamInterface<NamedClus
     world_ = *World::make(config_, options);
     world_->network().set_wide_links(links);
     world_->run_for(3s);
-    // The cluster is in use, so agreed time ticks and the clients know it.
-    run_overload(*world_, {.writers = 0, .duration = 2s}, {.calm = 0s});
   }
 
   void attack(ServerId server, BodyAttack how) {

@@ -93,6 +93,7 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
   // If its last report was slow and agreed time moves, those of the others are late and not lost.
   const bool leaves_tick =
       !is_relied_on && rest_ > kPatience && !awaits_report() && since_tick_ < 2 * kPatience;
+  if (leaves_tick) probe<"server with a slow report leaves the tick to others">();
   const auto next = next_deadline(std::max({agreed, own, has_just_reported ? reported_ : 0}),
                                   execution_.clock().ticks() && !leaves_tick);
   if (!next) return std::nullopt;

@@ -79,8 +79,12 @@ void AgreedClock::report(const Bytes& server, UnixMs clock) {
   for (const auto& [key, reading] : readings_) {
     if (reading >= now_) setters_.insert(key);
   }
+  if (!ticks_) return;
+  if (first_tick_ == 0) first_tick_ = now_;
   // Each of them costs an update in every second, and a spare one would remain for ever.
-  if (ticks_) setters_ = fewest_of(setters_, quorums_);
+  std::set<Bytes> fewest = fewest_of(setters_, quorums_);
+  if (fewest.size() < setters_.size()) probe<"spare server is relieved of the tick">();
+  setters_ = std::move(fewest);
 }
 
 UnixMs AgreedClock::reading_of(const Bytes& server) const {
@@ -94,6 +98,7 @@ PageChanges AgreedClock::collect() {
   page.set_now_ms(now_);
   page.set_reports(reports_);
   page.set_ticks(ticks_);
+  page.set_first_tick_ms(first_tick_);
   for (const auto& [server, clock] : readings_) {
     wire::ClockReading& reading = *page.add_readings();
     reading.set_server(server);
@@ -112,6 +117,7 @@ bool AgreedClock::load(const std::map<PageKey, Bytes>& pages) {
   setters_.clear();
   reports_ = page.reports();
   ticks_ = page.ticks();
+  first_tick_ = page.first_tick_ms();
   for (const wire::ClockReading& one : page.readings()) {
     readings_[one.server()] = one.clock_ms();
     if (one.is_relied_on()) setters_.insert(one.server());

@@ -39,6 +39,8 @@ class AgreedClock {
 
   UnixMs now() const { return now_; }
   bool ticks() const { return ticks_; }
+  // No client could know a later time before the first tick, so no window ends before this one.
+  UnixMs earliest_stamp() const { return first_tick_ == 0 ? now_ : first_tick_; }
   UnixMs reading_of(const Bytes& server) const;  // 0 if it has made no report
   // Whether its reading was among those that last advanced the time. At first that is true of all.
   bool relies_on(const Bytes& server) const { return now_ == 0 || setters_.contains(server); }
@@ -52,6 +54,7 @@ class AgreedClock {
   std::map<Bytes, UnixMs> readings_;
   std::set<Bytes> setters_;
   UnixMs now_ = 0;
+  UnixMs first_tick_ = 0;
   std::uint64_t reports_ = 0;
   bool ticks_ = false;
   bool has_changed_ = false;

@@ -70,6 +70,17 @@ TEST(AgreedTime, TicksWithNoMoreServersThanItNeeds) {
   EXPECT_TRUE(unsuspecting.relies_on("10") && unsuspecting.relies_on("20"));
 }
 
+TEST(AgreedTime, NoStampCountsAsEarlierThanTheFirstTick) {
+  AgreedClock clock = clock_of(1, 1, 1, 1);
+  clock.report("00", 100);
+  clock.start_ticking();
+  EXPECT_EQ(clock.earliest_stamp(), 100U);
+  for (const UnixMs time : {5000U, 6000U}) clock.report("00", time);
+  AgreedClock loaded = clock_of(1, 1, 1, 1);
+  ASSERT_TRUE(loaded.load({{0, clock.collect().at(0).value()}}));
+  EXPECT_EQ(loaded.earliest_stamp(), 5000U);
+}
+
 TEST(AgreedTime, OutlastsItsEpochWhoseServersDoNotCountInTheNext) {
   AgreedClock before = clock_of(2, 1, 1, 1);
   before.report("10", 9000);

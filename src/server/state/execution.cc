@@ -102,8 +102,9 @@ Bytes Execution::apply_in_window(const Sessions::Decision& decision) {
   const UnixMs now = clock_.now();
   // Stamps go on while wrong clocks hold agreed time still, so no write is postponed for good.
   const UnixMs latest = std::max(now, update.stamp_ms());
-  if (!wire::WriteWindow{update.stamp_ms(), update.margin_ms()}.contains(now)) {
-    now > update.stamp_ms() ? probe<"late write refused">() : probe<"early write refused">();
+  const UnixMs stamp = std::max(update.stamp_ms(), clock_.earliest_stamp());
+  if (!wire::WriteWindow{stamp, update.margin_ms()}.contains(now)) {
+    now > stamp ? probe<"late write refused">() : probe<"early write refused">();
   } else if (!sessions_.make_room(decision, latest)) {
     probe<"write is postponed for lack of room for its result">();
   } else {

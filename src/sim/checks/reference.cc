@@ -131,6 +131,7 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
       agreed = std::max(agreed, time);
     }
   }
+  if (ticks_ && !first_tick_ && agreed > agreed_) first_tick_ = agreed;
   agreed_ = std::max(agreed_, agreed);
   built_in_of(*service_).advance_time(agreed);
 }
@@ -138,9 +139,12 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
 bool Reference::misses_service(const wire::Update& update) {
   const bool is_barrier = update.is_barrier() && rules_.has(Feature::kReadBarriers);
   const bool has_window = update.margin_ms() > 0 && rules_.has(Feature::kWriteWindows);
+  ticks_ |= is_barrier || has_window;
   if (is_barrier || !has_window) return is_barrier;
-  return agreed_ > update.stamp_ms() + update.margin_ms() ||
-         agreed_ + update.margin_ms() < update.stamp_ms() || !has_room_for_result(update);
+  const bool is_late =
+      first_tick_ && agreed_ > std::max(update.stamp_ms(), *first_tick_) + update.margin_ms();
+  return is_late || agreed_ + update.margin_ms() < update.stamp_ms() ||
+         !has_room_for_result(update);
 }
 
 std::size_t Reference::Client::awaited_bytes(const std::optional<Bytes>& origin) const {

@@ -98,6 +98,8 @@ class Reference {
   std::map<Bytes, Client> clients_;
   std::map<Bytes, UnixMs> clocks_;  // by server
   UnixMs agreed_ = 0;
+  bool ticks_ = false;
+  std::optional<UnixMs> first_tick_;
   std::vector<wire::Update> restored_;
   NewStateMachine new_service_;
   Bytes restore_id_;  // It is empty unless a restore is under way.
