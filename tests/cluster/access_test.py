@@ -118,9 +118,13 @@ class Access(ClusterCase):
             wait_for("the old password does not",
                      lambda: "WRONGPASS" in self.cli(self.password, "-a", PASSWORD, "PING"))
             self.assertRaises(OSError, old.command, "PING")
+        # The gateway with TLS reads the same file, at other moments.
+        wait_for("the old password does not open over TLS",
+                 lambda: "WRONGPASS" in self.cli(self.tls, "-a", PASSWORD, "PING", ca="ca.crt"))
         self.write_passwords(PASSWORD)
         wait_for("the old password opens again",
-                 lambda: self.cli(self.password, "-a", PASSWORD, "PING") == "PONG")
+                 lambda: self.cli(self.password, "-a", PASSWORD, "PING") == "PONG" ==
+                 self.cli(self.tls, "-a", PASSWORD, "PING", ca="ca.crt"))
 
     def test_tls(self):
         port = self.tls
