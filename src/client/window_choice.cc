@@ -11,6 +11,8 @@ namespace {
 constexpr Duration kRepeatWithin = 2s;
 // Answers that follow each other more closely show a queue, and not an outage or a failover.
 constexpr Duration kLongestGapOfQueue = 1500ms;
+// A longer wait for the next answer is an outage even on a thin link.
+constexpr Duration kLongestBatch = 6s;
 // Twice as much still fits, whatever the clocks say.
 constexpr std::uint64_t kLongestDistanceMs = std::uint64_t{1} << 62;
 
@@ -68,11 +70,18 @@ void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at,
 // Refusals would send everything through the queue twice, so it does not wait for any. The queue
 // may still be growing, so the margin is four times the wait.
 void WindowChoice::follow_queue(Duration asked_at, Duration now) {
-  if (!answered_at_ || now - *answered_at_ >= kLongestGapOfQueue) answers_since_ = now;
+  if (!answered_at_ || now - *answered_at_ >= kLongestGapOfQueue) {
+    const bool is_outage = !answered_at_ || now - *answered_at_ >= kLongestBatch ||
+                           answers_since_ - asked_at >= kLongestBatch;
+    gap_began_ = is_outage ? std::nullopt : answered_at_;
+    answers_since_ = now;
+  }
   answered_at_ = now;
   const bool has_queued = now - std::max(asked_at, answers_since_) >= kLongestGapOfQueue &&
                           answers_since_ - asked_at < kLongestGapOfQueue;
-  if (!has_queued) return;
+  // On a thin link, one batch can take longer than such a gap.
+  const bool was_passed_over = gap_began_ && *gap_began_ - asked_at >= kLongestGapOfQueue;
+  if (!has_queued && !was_passed_over) return;
   probe<"queue of writes widens the margin">();
   widen_for(static_cast<std::uint64_t>(2 * (now - asked_at) / 1ms), now);
 }

@@ -47,7 +47,8 @@ class WindowChoice {
   Duration period_began_{0};
   std::optional<Series> series_;
   std::optional<Duration> answered_at_;
-  Duration answers_since_{0};  // They have come without a long gap since then.
+  Duration answers_since_{0};          // They have come without a long gap since then.
+  std::optional<Duration> gap_began_;  // This is the last answer before those.
   std::uint64_t widened_ms_ = 0;
   Duration needed_at_{0};  // A write last needed a good part of the widened margin then.
 };

@@ -63,6 +63,29 @@ TEST_F(WindowChoiceTest, AQueueThatMovesWidensTheMarginBeforeAnyRefusal) {
   EXPECT_EQ(window().margin_ms, 12'000U);
 }
 
+TEST_F(WindowChoiceTest, SoDoesOneThatMovesInLongBatches) {
+  const wire::WriteWindow burst = window();
+  for (const Duration time : {2s, 5s}) {
+    EXPECT_EQ(window().margin_ms, 3000U);
+    now_ = time;
+    choice_.on_answer(burst, 0s, true_time(), now_);
+  }
+  EXPECT_EQ(window().margin_ms, 20'000U);
+}
+
+TEST_F(WindowChoiceTest, AWriteThatWaitsOnAroundAnOutageWidensNothing) {
+  for (const auto& [other, own] : {std::pair{20s, 22s}, {2s, 60s}}) {
+    now_ += 100s;
+    const Duration asked_at = now_;
+    const wire::WriteWindow old = window();
+    for (const Duration wait : {other, own}) {
+      now_ = asked_at + wait;
+      choice_.on_answer(old, asked_at, true_time(), now_);
+    }
+    EXPECT_EQ(window().margin_ms, 3000U);
+  }
+}
+
 TEST_F(WindowChoiceTest, AQueueOfTenSecondsCostsTwoRefusalsAndTheMarginReturns) {
   for (int i = 0; i < 20; ++i) EXPECT_EQ(write(10s), i >= 2) << i;
   EXPECT_EQ(window().margin_ms, 20'000U);
