@@ -1,12 +1,11 @@
 #include "client/client.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
-#include "client/heavy_updates.h"
 #include "client/timers.h"
 #include "common/probe.h"
+#include "wire/body_size.h"
 #include "wire/limits.h"
 #include "wire/sessions.h"
 
@@ -17,8 +16,11 @@ namespace {
 // other processes have acknowledged their results.
 constexpr Duration kPauseAfterRefusal = 250ms;
 constexpr Duration kLongestPostponement = 4s;
-// A smaller write passes the large ones, and costs little if it has to be ordered twice.
-constexpr std::size_t kLeastQueuedBytes = 2 << 10;
+
+// A smaller write passes the large ones, and queues only behind its like.
+std::size_t bytes_if_large(const Bytes& payload) {
+  return payload.size() >= wire::kLeastBodyBytes ? payload.size() : 0;
+}
 
 bool is_anothers(const wire::Reply& reply, const Options& options) {
   return !reply.origin().empty() && reply.origin() != wire::owner_of(options.origin);
@@ -29,7 +31,6 @@ bool is_anothers(const wire::Reply& reply, const Options& options) {
 Client::Client(Options options)
     : options_(std::move(options)),
       servers_(options_.trust),
-      delay_(kMaxPatience),
       floor_(options_.trust, !options_.origin.empty()),
       receipts_(options_.trust, options_.read_receipt, options_.epoch_start),
       next_session_(options_.origin.empty() ? 1 : 0),
@@ -49,6 +50,7 @@ std::optional<RequestId> Client::admit(Request request, Duration deadline, Outpu
   }
   const RequestId id = next_request_++;
   payload_bytes_ += request.payload.size();
+  large_bytes_ += bytes_if_large(request.payload);
   requests_.emplace(id, std::move(request));
   out.timers.push_back({timer_of(id, TimerKind::kDeadline), deadline});
   return id;
@@ -74,10 +76,10 @@ void Client::sign_next(RequestId id, Request& request, Output& out) {
   request.timestamp = ++session.timestamp;
   request.attempts = request.waited = 0;
   request.forget_servers();
-  request.was_sent = false;
+  request.was_sent = request.is_late = request.was_asked_early = request.has_met_full_server =
+      false;
   request.seen = seen_;
   request.signed_message.reset();
-  weigh(request);
 
   wire::Update update;
   update.set_client(options_.client);
@@ -94,8 +96,9 @@ void Client::sign_next(RequestId id, Request& request, Output& out) {
   update.set_acknowledged(request.acknowledges);
   if (request.on_refusal != Window::kNone) {
     if (request.on_refusal == Window::kRenewed) request.asked_at = time_;
-    const bool queues = options_.bulk_times && request.payload.size() >= kLeastQueuedBytes;
-    const Duration travel = queues ? options_.bulk_times->in_overload(payload_bytes_) : 0s;
+    const std::size_t ahead =
+        payload_bytes_ - (bytes_if_large(request.payload) > 0 ? 0 : large_bytes_);
+    const Duration travel = options_.bulk_times ? options_.bulk_times->in_overload(ahead) : 0s;
     request.window = windows_.window_for(request.asked_at, options_.margin + travel);
     update.set_stamp_ms(request.window.stamp);
     update.set_margin_ms(request.window.margin_ms);
@@ -112,139 +115,6 @@ Sequence Client::last_unawaited() const {
   return last;
 }
 
-// Later requests count too, because they share its links.
-void Client::weigh(Request& request) const {
-  const auto patience = std::min<std::size_t>(
-      patience_for(options_.trust, request.payload.size(), payload_bytes_), kMaxPatience);
-  request.patience = std::max(request.patience, static_cast<std::uint32_t>(patience));
-}
-
-void Client::update_signed(RequestId id, wire::SignedUpdate update, Output& out) {
-  const auto found = requests_.find(id);
-  if (found == requests_.end() || found->second.is_query) return;
-  *found->second.signed_message.emplace().mutable_update() = std::move(update);
-  send_update(id, found->second, out);
-}
-
-void Client::send_update(RequestId id, Request& request, Output& out) {
-  ServerList to = servers_.all_connected();
-  const bool to_one = !request.refuser && (request.attempts == 0 || request.patience > 0);
-  if (to_one && !request.was_sent) {
-    servers_.end_update(id, false);  // in an earlier session
-    request.chosen = servers_.begin_update(id, request.session, request.payload.size());
-  } else {
-    request.chosen = to_one ? servers_.best(request.session, request.tried) : std::nullopt;
-  }
-  if (request.chosen) to = {*request.tried.insert(*request.chosen).first};
-  if (request.chosen && options_.trust.site_of(*request.chosen) != 0) {
-    const auto after = site_return_.on_leaving(options_.retry);
-    if (after) out.timers.push_back({kForgiveTimer, after});
-  }
-  send_copies(id, request, std::move(to), out);
-}
-
-void Client::send_copies(RequestId id, Request& request, ServerList to, Output& out) {
-  for (const ServerIndex one : to) note_sent(request, one);
-  request.was_sent |= !to.empty();
-  request.waits = 0;
-  request.looked = servers_.now();
-  request.pause_probe.reset();
-  request.evidence.copy_sent(next_request_);
-  out.timers.push_back({timer_of(id, TimerKind::kRetry), options_.retry});
-  if (!to.empty()) out.sends.push_back({std::move(to), *request.signed_message, id});
-}
-
-void Client::not_sent(RequestId update, ServerIndex to) {
-  const auto found = requests_.find(update);
-  if (found == requests_.end()) return;
-  found->second.sent_to.erase(to);
-  servers_.await(to);
-}
-
-// It runs once in every T0, however long the pause is, so that no reply has to move the timer.
-void Client::update_is_late(RequestId id, Request& request, Output& out) {
-  if (request.refusals.end_period(options_.trust)) return end_refused(id, request, out);
-  if (!request.signed_message) return;
-  servers_.end_update(id, request.patience > 0);  // The server of a light one fails instead.
-  ++request.waits;
-  const bool is_first_time = ++request.waited == 1;
-  // It may be late because the leader is silent, so the next update must not go to that alone.
-  if (is_first_time) servers_.await_all();
-  weigh(request);
-  if (ask_for_missing_replies(id, request, out)) return;
-  if (keeps_waiting(request, out)) {
-    // A holder that may be silent gets only half a period to answer its first probe.
-    const bool is_doubted = is_first_time && request.patience > 1 && !has_holder_spoken(request);
-    request.looked = servers_.now();
-    const Duration pause = is_doubted ? options_.retry / 2 : options_.retry;
-    return out.timers.push_back({timer_of(id, TimerKind::kRetry), pause});
-  }
-  if (request.chosen) servers_.failed(*request.chosen);
-  ++request.attempts;
-  send_update(id, request, out);
-}
-
-// A reply suggests that the others know the outcome too. It may be false, so each server's counts
-// only once. Returns whether the update was repeated.
-bool Client::ask_for_missing_replies(RequestId id, Request& request, Output& out) {
-  const std::set<ServerIndex> repliers = request.repliers();
-  request.tried.insert(repliers.begin(), repliers.end());
-  const bool can_wait = request.patience > 0 && !request.refusals.is_last_period();
-  if (!request.evidence.take_new_replies(repliers.size(), can_wait)) return false;
-  ServerList to = servers_.all_connected();
-  // An executor that has answered may still have to refuse, as refused() explains.
-  std::erase_if(to, [&](ServerIndex one) {
-    return options_.trust.takes_updates(one) ? repliers.contains(one)
-                                             : request.refusals.contains(one);
-  });
-  // A site without any reply probably lags behind a full link, which copies would only fill more.
-  std::set<std::size_t> sites = {0};
-  for (const ServerIndex one : repliers) sites.insert(options_.trust.site_of(one));
-  const auto may_lag = [&](ServerIndex one) {
-    return options_.trust.takes_updates(one) && !sites.contains(options_.trust.site_of(one));
-  };
-  if (can_wait) std::erase_if(to, may_lag);
-  if (to.empty()) return false;
-  steward::probe<"client asks for missing replies">();
-  if (request.chosen) servers_.failed(*request.chosen);
-  request.chosen.reset();
-  request.attempts = 1;
-  send_copies(id, request, std::move(to), out);
-  return true;
-}
-
-bool Client::keeps_waiting(Request& request, Output& out) {
-  const bool heavy = request.patience > 0;
-  const bool as_usual = request.attempts == 0 && request.waited < delay_.periods();
-  if (as_usual) {
-    steward::probe<"client waits for a slow cluster">();
-    if (request.chosen) servers_.failed(*request.chosen);  // it may cause the delay
-  } else if (heavy ? !is_under_way(request)
-                   : request.waits >= 1U << std::min(request.attempts, kMaxDoublings)) {
-    return false;
-  }
-  // Small updates pass large ones by design.
-  const RequestId prompt = prompt_.newest(heavy ? request.payload.size() : 0);
-  if (request.evidence.take_overtaking(prompt)) {
-    steward::probe<"client repeats an overtaken update">();
-    return false;
-  }
-  if (is_pause_needless(request, out)) return false;
-  // No probe goes with a copy: it would take the server's last room, or wait behind the copy.
-  if (heavy && !as_usual && !has_holder_spoken(request)) probe(out);
-  return true;
-}
-
-// Whether a heavy update may just be slow. Not if those who have it are the ones that are silent.
-bool Client::is_under_way(const Request& request) const {
-  const std::uint32_t patience = request.patience << std::min(request.attempts, kMaxDoublings);
-  if (request.sent_to.empty() || request.waits >= std::min(patience, kMaxPatience)) return false;
-  const auto spoke = [&](ServerIndex one) { return servers_.heard_since(one, request.looked); };
-  ServerList speakers = reachable();
-  std::erase_if(speakers, std::not_fn(spoke));
-  return has_holder_spoken(request) || !options_.trust.include_correct(speakers);
-}
-
 void Client::timer_fired(TimerId timer, Output& out) {
   if (timer == kProbeTimer) just_probed_ = false;
   if (timer == kIdleTimer) look_if_idle(out);
@@ -252,6 +122,7 @@ void Client::timer_fired(TimerId timer, Output& out) {
     const auto after = site_return_.on_timer(options_.retry, servers_);
     if (after) out.timers.push_back({kForgiveTimer, after});
   }
+  if (timer == kRoomTimer) look_for_room(out);
   if (timer == kSignalTimer) signals_.on_timer({options_, servers_, out});
   if (timer == kQuorumReadsTimer) quorum_reads_.forget_timeouts();
   if (timer == kBarrierTimer) {
@@ -287,6 +158,7 @@ void Client::received(ServerIndex from, const wire::ClientMessage& message, Outp
   if (from >= options_.trust.servers()) return;
   servers_.heard(from);
   if (message.has_reply()) reply_received(from, message.reply(), out);
+  if (message.has_holdings()) holdings_received(from, message.holdings(), out);
   if (message.has_query_reply() && options_.trust.answers(from)) {
     query_reply_received(from, message.query_reply(), out);
   }
@@ -313,17 +185,11 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   request.answers[from] = answer;
   request.refusals.erase(from);
   if (believe_update(request.answers, options_.trust) != answer) return;
-  if (id >= next_observed_) {
-    delay_.observe(request.waited);
-    next_observed_ = next_request_;
-  }
-  if (request.waited == 0) prompt_.add(id, request.payload.size());
   count_lies(request, answer);
   session->second.request.reset();
   session->second.last = answer;
   if (request.refuser) servers_.failed(*request.refuser);
   free_sessions_.push_back(request.session);
-  pass_turn(request, out);
   confirmed_at_ = time_;
   acknowledged_ = std::max(acknowledged_, request.acknowledges);
   // A client that signs no windows may be talking to servers that know no acknowledgements.
@@ -387,10 +253,10 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
   request.refusals.add(from, reply, {request.seen, request.is_read, taken, has_answered});
   if (!request.refusals.allow_another_session(options_.trust)) {
     if (request.refusals.are_from_all(options_.trust)) return end_refused(id, request, out);
-    if (request.refuser || !request.sent_to.contains(from)) return;
+    if (!request.holders.remove(from) || request.refuser) return;
     // It has not passed the update on, so the others say nothing unless they are asked.
     request.refuser = from;
-    return send_update(id, request, out);
+    return inquire_about_late(id, out);
   }
   out.timers.push_back({timer_of(id, TimerKind::kRetry), std::nullopt});
   if (request.is_read && request.refusals.report_execution(options_.trust)) {
@@ -410,7 +276,6 @@ void Client::refused(RequestId id, ServerIndex from, const wire::Reply& reply, O
 // A server that had the result would have sent it by now.
 void Client::end_refused(RequestId id, const Request& request, Output& out) {
   skip_to(request.refusals.next_session(options_.trust));
-  pass_turn(request, out);
   complete(id, request.refusals.error(options_.trust), 0, out);
 }
 
@@ -433,35 +298,30 @@ void Client::complete(RequestId id, Result<Bytes> result, Sequence sequence, Out
   if (!is_own_barrier)
     out.completions.push_back({found->second.token, std::move(result), sequence});
   payload_bytes_ -= found->second.payload.size();
+  large_bytes_ -= bytes_if_large(found->second.payload);
   uninformed_.erase(id);
   quorum_reads_.forget(id);
   barriers_.forget(id);
   requests_.erase(found);
+  if (lacks_room_) look_for_room_soon(out);
   if (is_own_barrier) end_barrier(id, position, out);
 }
 
 void Client::connected(ServerIndex server, Output& out) {
   if (server >= options_.trust.servers()) return;
-  const bool is_near = options_.trust.site_of(server) == 0;
-  const bool needed = is_near && !options_.trust.are_quorum(reachable());
   if (!servers_.connect(server)) return;
   signals_.on_connected(server, {options_, servers_, out});
   const bool reads_wait = !floor_.sequence() && !requests_.empty();
   if (reads_wait || !uninformed_.empty()) out.sends.push_back({{server}, probe_message()});
-  const auto take_early_copy = [server](Request& request) {
-    return request.evidence.take_reconnection(server, request.repliers().size());
-  };
+  // It may have executed updates already, and had nobody to tell.
+  inquire(
+      {server}, [](const Request&, ServerIndex) { return true; }, out);
   for (auto& [id, request] : requests_) {
     if (request.is_query) {
       if (!reads_wait && options_.trust.answers(server))
         out.sends.push_back({{server}, query_message(id, request)});
-    } else if (request.signed_message && request.sent_to.empty()) {
+    } else if (request.signed_message && request.holders.empty()) {
       send_update(id, request, out);
-    } else if (request.signed_message &&
-               (needed || request.patience == 0 || take_early_copy(request))) {
-      // It may have executed it already, and had nobody to tell.
-      note_sent(request, server);
-      out.sends.push_back({{server}, *request.signed_message, id});
     }
   }
 }
@@ -489,7 +349,7 @@ void Client::change_servers(const Options& cluster) {
     request.few.clear();
     request.giver.reset();
     request.given.reset();
-    request.attempts = std::min(request.attempts, 1U);  // The back-off was for the old servers.
+    request.attempts = std::min(request.attempts, 1U);
   }
 }
 
@@ -498,11 +358,10 @@ void Client::disconnected(ServerIndex server, Output& out) {
   for (auto& [id, request] : requests_) {
     if (request.is_query || !request.signed_message) continue;
     // The servers of a Byzantine site could each hold the update for a while, and then leave.
-    const bool is_suspect = request.waits > 0 || options_.trust.sites().size() > 1;
+    const bool is_suspect = request.is_late || options_.trust.sites().size() > 1;
     if (request.chosen == server && is_suspect) servers_.failed(server);
     // Nobody else has it: do not wait for the timer.
-    const bool had_it = request.sent_to.erase(server) != 0;
-    if (had_it && request.sent_to.empty()) send_update(id, request, out);
+    if (request.holders.remove(server) && request.holders.empty()) send_update(id, request, out);
   }
 }
 

@@ -3,16 +3,17 @@
 // (gateway, simulator) carries its messages, runs its timers and makes its signatures.
 //
 // Updates travel in sessions with one update outstanding each; sessions are opened as needed and
-// used again. An update goes to one server, and to all after T0, or later if recent answers
-// were slow. The pause doubles up to 8 T0, and ends early once servers answer. A read goes to a few
-// servers, or to all; when these do not agree, twice in a row, it is ordered like an update. What
-// is large or merely slow is not multiplied. docs/protocols/clients.md has the rules.
+// used again. An update goes to one server. After each T0 the client asks all servers about it, and
+// gives it to those that lack it until f+1 hold it (docs/protocols/repeats.md#clients). A read goes
+// to a few servers, or to all; when these do not agree, twice in a row, it is ordered like an
+// update.
 //
 // Not thread-safe.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -20,17 +21,16 @@
 #include <vector>
 
 #include "client/answers.h"
+#include "client/holders.h"
 #include "client/quorum_reads.h"
 #include "client/read_barriers.h"
 #include "client/read_floor.h"
 #include "client/receipts.h"
 #include "client/refusals.h"
-#include "client/retry_evidence.h"
 #include "client/servers.h"
 #include "client/signal_watch.h"
 #include "client/site_return.h"
 #include "client/window_choice.h"
-#include "common/backoff.h"
 #include "common/bytes.h"
 #include "common/ids.h"
 #include "common/result.h"
@@ -82,6 +82,7 @@ struct Send {
   std::vector<ServerIndex> to;
   wire::ClientMessage message;
   RequestId update = 0;  // if it is one
+  bool is_first_copy = false;
 };
 
 // Sign `update` with sign_update, on any thread, and hand the result to Client::update_signed.
@@ -194,8 +195,6 @@ class Client {
   std::uint64_t refusals() const { return refusals_; }
   // Answers of each server that contradict what was accepted.
   const std::vector<std::uint64_t>& lies() const { return lies_; }
-  // How much later than after T0 it may now repeat an update, because recent answers were slow.
-  Duration extra_delay() const { return options_.retry * (delay_.periods() - 1); }
 
  private:
   // What a server has answered to a probe.
@@ -231,21 +230,20 @@ class Client {
     std::uint64_t session = 0;
     std::uint64_t timestamp = 0;
     std::optional<wire::ClientMessage> signed_message = {};
-    std::set<ServerIndex> sent_to = {};
-    std::set<ServerIndex> tried = {};        // one at a time, whether or not they still have it
-    std::optional<ServerIndex> chosen = {};  // the last of them
+    Holders holders = {};
+    std::optional<ServerIndex> chosen = {};  // It was picked as the only holder.
     bool was_sent = false;                   // in this session, to whomever
     Sequence seen = 0;                       // what had been executed when it was signed
     Sequence acknowledges = 0;               // It carries this acknowledgement.
     Refusals refusals = {};
-    std::uint32_t sessions_lost = 0;          // This counts its expired and taken sessions.
-    std::uint32_t rereads = 0;                // So often a read was signed again in its session.
-    std::uint32_t waited = 0;                 // in T0, since it was first sent
-    std::uint32_t patience = 0;               // of a heavy one, in T0 for each attempt; else 0
-    Servers::Moment looked = 0;               // when it was last sent, or waited on
+    std::uint32_t sessions_lost = 0;  // This counts its expired and taken sessions.
+    std::uint32_t rereads = 0;        // So often a read was signed again in its session.
+    std::uint32_t waited = 0;         // in T0, since it was first sent
+    Duration period_ends{0};
+    bool is_late = false;          // It needs f+1 holders.
+    bool was_asked_early = false;  // Another update's inquiry has named it for this period.
+    bool has_met_full_server = false;
     std::optional<ServerIndex> refuser = {};  // the first to get it, if that has refused it
-    std::optional<std::uint64_t> pause_probe = {};  // the last probe since its last copy
-    RetryEvidence evidence = {};
 
     static Request read(Token token, Bytes payload, bool packed, Sequence min_sequence) {
       return {.token = token,
@@ -263,24 +261,13 @@ class Client {
     // time. The wait doubles with each repeat.
     bool awaits_laggard() const { return is_read && waited < 1U << std::min(rereads, 16U); }
 
-    // Returns the servers that have sent a result or a refusal.
-    std::set<ServerIndex> repliers() const {
-      std::set<ServerIndex> servers;
-      for (const auto& [server, answer] : answers) servers.insert(server);
-      for (const ServerIndex server : refusals.servers()) servers.insert(server);
-      return servers;
-    }
-
     // Forgets which servers were given the update, and what they have said.
     void forget_servers() {
       answers.clear();
-      sent_to.clear();
-      tried.clear();
+      holders = {};
       chosen.reset();
       refusals = {};
       refuser.reset();
-      looked = 0;
-      evidence = {};
     }
   };
   struct Session {
@@ -294,21 +281,20 @@ class Client {
   void order(RequestId id, Request& request, Output& out);
   void sign_next(RequestId id, Request& request, Output& out);  // It uses the request's session.
   void send_update(RequestId id, Request& request, Output& out);
-  void send_copies(RequestId id, Request& request, ServerList to, Output& out);
-  // An executor passes nothing on, so an update that only executors have is not under way.
-  void note_sent(Request& request, ServerIndex to) const {
-    if (options_.trust.takes_updates(to)) request.sent_to.insert(to);
-  }
-  void weigh(Request& request) const;
+  void send_copy(RequestId id, Request& request, ServerIndex to, Output& out);
+  void begin_period(RequestId id, Request& request, Output& out) const;
   void update_is_late(RequestId id, Request& request, Output& out);
-  bool ask_for_missing_replies(RequestId id, Request& request, Output& out);
-  void pass_turn(const Request& answered, Output& out);
-  bool keeps_waiting(Request& request, Output& out);
-  bool is_pause_needless(Request& request, Output& out);
-  bool is_among_oldest_small(const Request& request) const;
-  bool is_oldest_moderate(const Request& request) const;
-  bool is_under_way(const Request& request) const;
-  bool has_holder_spoken(const Request& request) const;
+  void inquire_about_late(RequestId id, Output& out);
+  // It names the signed updates of which `is_named` is true.
+  void inquire(const ServerList& to,
+               const std::function<bool(const Request&, ServerIndex)>& is_named, Output& out);
+  bool wants_holder(const Request& request, ServerIndex server) const;
+  bool awaits_word(const Request& request, ServerIndex from) const;
+  void holdings_received(ServerIndex from, const wire::Holdings& holdings, Output& out);
+  std::optional<RequestId> take_denial(ServerIndex from, const wire::UpdateName& name,
+                                       std::uint64_t inquiry);
+  void look_for_room_soon(Output& out);
+  void look_for_room(Output& out);
   static wire::ClientMessage query_message(RequestId id, const Request& request);
   void begin_read(RequestId id, Request& request, Output& out);
   void begin_waiting_reads(Output& out);
@@ -349,9 +335,7 @@ class Client {
 
   Options options_;
   Servers servers_;
-  ObservedDelay delay_;  // of the answers to updates, in T0
-  ReadFloor floor_;      // reads wait until it is known
-  PromptUpdates prompt_;
+  ReadFloor floor_;  // reads wait until it is known
   Receipts receipts_;
   SignalWatch signals_;
   QuorumReads quorum_reads_;
@@ -371,10 +355,13 @@ class Client {
   Sequence large_result_at_ = 0;  // The newest result that needs an acknowledgement is from there.
   Sequence acknowledged_ = 0;     // The servers have executed this acknowledgement.
   RequestId next_request_ = 1;
-  RequestId next_observed_ = 1;  // earlier requests overlap the last one that `delay_` observed
+  std::uint64_t inquiries_ = 0;
+  bool lacks_room_ = false;      // An update needs a holder that is full.
+  bool looks_for_room_ = false;  // kRoomTimer runs.
   std::vector<std::uint64_t> lies_;
   SiteReturn site_return_;
   std::size_t payload_bytes_ = 0;  // of all requests
+  std::size_t large_bytes_ = 0;    // of those that a small write can pass
 
   std::uint64_t probes_ = 0;
   bool just_probed_ = false;

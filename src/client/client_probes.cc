@@ -12,7 +12,6 @@
 namespace steward::client {
 namespace {
 
-constexpr std::size_t kSmallBytes = 5 << 10;
 // Agreed time pauses for up to 2 s when a server fails whose reports it relies on.
 constexpr Duration kBarrierIfUnconfirmedFor = 4s;
 
@@ -32,31 +31,6 @@ void Client::probe(Output& out) {
   const ServerList all = servers_.all_connected();
   servers_.await_all();
   if (!all.empty()) out.sends.push_back({all, probe_message()});
-}
-
-// A full server drops most of a burst, and then most of its repeats, which leave together too. A
-// prompt answer to one copy shows that there is room for another. If the updates are merely queued,
-// the youngest is the last to be answered, so that its repeat causes no further one.
-void Client::pass_turn(const Request& answered, Output& out) {
-  const auto is_large = [](const Request& one) {
-    return one.patience > 0 || one.payload.size() > kSmallBytes;
-  };
-  if (!is_large(answered) || answered.waits > 0) return;
-  // New updates may never end, so their answers repeat a recent copy only a few times.
-  const auto is_limited = [&](const Request& one) {
-    return answered.waited == 0 && one.waits == 0;
-  };
-  const auto next = std::find_if(requests_.rbegin(), requests_.rend(), [&](const auto& entry) {
-    const Request& one = entry.second;
-    const bool has_no_later_copy = one.waits > 0 || one.looked <= answered.looked;
-    return one.signed_message && is_large(one) && one.waited > 0 && has_no_later_copy &&
-           one.payload.size() < 2 * answered.payload.size() && one.repliers().empty() &&
-           (!is_limited(one) || one.evidence.has_overtaking_left());
-  });
-  if (next == requests_.rend()) return;
-  if (is_limited(next->second)) next->second.evidence.take_overtaking(next_request_);
-  steward::probe<"client repeats a large update in place of an answered one">();
-  send_update(next->first, next->second, out);
 }
 
 void Client::probe_answered(ServerIndex from, const wire::QueryReply& reply, Output& out) {
@@ -92,56 +66,6 @@ void Client::watch_progress(Output& out) {
   if (unconfirmed_for() >= kBarrierIfUnconfirmedFor && barriers_.under_way() == 0) {
     begin_barrier(out);
   }
-}
-
-bool Client::has_holder_spoken(const Request& request) const {
-  return std::ranges::any_of(
-      request.sent_to, [&](ServerIndex one) { return servers_.heard_since(one, request.looked); });
-}
-
-// A pause protects servers that are busy or unreachable. Those that have answered the last period's
-// probe are neither. Their links may still be full, so only a few updates are repeated.
-bool Client::is_pause_needless(Request& request, Output& out) {
-  if (!is_among_oldest_small(request) && !is_oldest_moderate(request)) return false;
-  ServerList prompt;
-  for (ServerIndex server = 0; request.pause_probe && server < probed_.size(); ++server) {
-    if (probed_[server] >= *request.pause_probe) prompt.push_back(server);
-  }
-  if (options_.trust.are_majority(prompt)) {
-    steward::probe<"client ends a pause because the servers answer">();
-    return true;
-  }
-  probe(out);
-  request.pause_probe = probes_;
-  return false;
-}
-
-bool Client::is_among_oldest_small(const Request& request) const {
-  constexpr std::size_t kBytesForSignature = 1 << 10;  // This stands for the work of verifying it.
-  constexpr std::size_t kBudgetBytes = 12 << 10;
-  if (request.payload.size() > kSmallBytes) return false;
-  std::size_t bytes = 0;
-  for (const auto& [id, one] : requests_) {
-    if (!one.signed_message || one.payload.size() > kSmallBytes) continue;
-    bytes += one.payload.size() + kBytesForSignature;
-    if (bytes > kBudgetBytes) return false;
-    if (&one == &request) return true;
-  }
-  return false;
-}
-
-// One copy finds out whether the servers have room again. If so, pass_turn() lets the others
-// follow.
-bool Client::is_oldest_moderate(const Request& request) const {
-  constexpr std::size_t kModerateBytes = 64 << 10;
-  const auto is_moderate = [](const Request& one) {
-    return one.signed_message && one.payload.size() > kSmallBytes &&
-           one.payload.size() <= kModerateBytes;
-  };
-  if (!is_moderate(request)) return false;
-  const auto oldest =
-      std::ranges::find_if(requests_, [&](const auto& entry) { return is_moderate(entry.second); });
-  return &oldest->second == &request;
 }
 
 void Client::await_standings(RequestId id, Output& out) {

@@ -9,42 +9,6 @@
 namespace steward::client {
 namespace {
 
-TEST_F(ClientTest, AfterASlowAnswerItRepeatsLaterAndStillAvoidsTheServer) {
-  for (Sequence sequence = 1; sequence <= 2; ++sequence) {
-    submit();
-    const Send first = last_send();
-    client_.timer_fired(armed(2s), out_);
-    EXPECT_EQ(last_send().message.has_update(), sequence == 1);
-    for (const ServerIndex from : {0U, 1U}) reply(from, update_of(first), sequence, "yes");
-    if (sequence == 1) continue;
-    submit();
-    EXPECT_NE(last_send().to, first.to);
-  }
-  client_.timer_fired(armed(2s), out_);
-  client_.timer_fired(armed(2s), out_);
-  EXPECT_TRUE(out_.sends.empty());
-  client_.timer_fired(armed(2s), out_);
-  EXPECT_EQ(last_send().to.size(), 4U);
-}
-
-TEST_F(ClientTest, UpdatesThatWaitThroughOneOutageRaiseTheDelayOnce) {
-  std::vector<wire::Update> updates;
-  for (int i = 0; i < 3; ++i) {
-    submit();
-    updates.push_back(update_of(last_send()));
-    for (int period = 0; period < 7; ++period) client_.timer_fired(armed(2s), out_);
-  }
-  for (const wire::Update& update : updates) {
-    for (const ServerIndex from : {0U, 1U}) reply(from, update, 1, "yes");
-  }
-  submit();
-  last_send();
-  for (int period = 1; period <= 4; ++period) {
-    client_.timer_fired(armed(2s), out_);
-    EXPECT_EQ(out_.sends.size(), period == 4 ? 1U : 0U);
-  }
-}
-
 TEST_F(ClientTest, SendsASignedUpdateToOneServerAndBelievesTwo) {
   submit(42);
   const Send send = last_send();
@@ -76,21 +40,6 @@ TEST_F(ClientTest, ALiarIsOutvotedAndCountedAlsoWhenLate) {
   EXPECT_EQ(*out_.completions[0].result, "right");
   reply(3, update, 8, "right");
   EXPECT_EQ(client_.lies(), (std::vector<std::uint64_t>{0, 1, 0, 1}));
-}
-
-TEST_F(ClientTest, SilenceMakesItAskAllWithDoublingPauses) {
-  // A late read causes a probe. No further one follows, because its timer never fires.
-  client_.query("read", 0, 2, kDeadline, out_);
-  client_.timer_fired(armed(500ms), out_);
-  submit();
-  last_send();
-  for (const Duration pause : {2s, 4s, 8s, 16s, 16s}) {
-    for (Duration waited = 0s; waited < pause; waited += 2s) {
-      EXPECT_TRUE(out_.sends.empty());
-      client_.timer_fired(armed(2s), out_);
-    }
-    EXPECT_EQ(last_send().to.size(), 4U);
-  }
 }
 
 TEST_F(ClientTest, ASessionIsUsedAgainWithTheNextTimestamp) {
@@ -153,9 +102,10 @@ TEST_F(ClientTest, WaitsForAServerWhenThereIsNone) {
   client_.query("q", 0, 2, kDeadline, out_);
   EXPECT_TRUE(out_.sends.empty());
   client_.connected(2, out_);
-  ASSERT_EQ(out_.sends.size(), 2U);
-  EXPECT_EQ(out_.sends[0].to, std::vector<ServerIndex>{2});
-  EXPECT_EQ(out_.sends[1].to, std::vector<ServerIndex>{2});
+  ASSERT_EQ(out_.sends.size(), 3U);
+  for (const Send& send : out_.sends) EXPECT_EQ(send.to, std::vector<ServerIndex>{2});
+  EXPECT_TRUE(out_.sends[1].message.has_update());
+  EXPECT_TRUE(out_.sends[2].message.has_query());
 }
 
 // Servers answer those who are connected when they execute it, so whoever comes later is asked.
@@ -167,7 +117,7 @@ TEST_F(ClientTest, AServerThatIsConnectedLaterIsAskedForItsAnswerAtOnce) {
   client_.connected(0, out_);
   const Send second = last_send();
   EXPECT_EQ(second.to, (std::vector<ServerIndex>{0}));
-  EXPECT_EQ(second.message.update().update(), update.SerializeAsString());
+  EXPECT_EQ(second.message.inquiry().updates(0).session(), update.session());
 }
 
 TEST_F(ClientTest, RefusesMoreThanItsLimit) {
@@ -255,59 +205,6 @@ TEST_F(ClientTest, AReadIsRepeatedOnlyWhenServersHavePassedItOver) {
   for (const ServerIndex server : {1U, 2U}) query_reply(server, probe, 1, "");
   client_.timer_fired(armed(500ms), out_);
   EXPECT_EQ(last_send().message.query().payload(), "get");
-}
-
-class HeavyUpdate : public ClientTest {
- protected:
-  HeavyUpdate() {
-    client_.submit(Bytes(2'000'000, 'x'), 1, kDeadline, out_);
-    sign_all();
-    first_ = last_send();
-  }
-  // Who gets it again after a wait in which these were heard.
-  std::vector<ServerIndex> after_hearing(const std::vector<ServerIndex>& servers,
-                                         Duration wait = 2s) {
-    for (const ServerIndex server : servers) query_reply(server, wire::kProbeIds, 0, "");
-    out_.sends.clear();
-    client_.timer_fired(armed(wait), out_);
-    const bool sent = !out_.sends.empty() && out_.sends.back().message.has_update();
-    return sent ? last_send().to : std::vector<ServerIndex>();
-  }
-  Send first_;
-};
-
-TEST_F(HeavyUpdate, GetsTimeForItsSizeAndThenOneMoreServer) {
-  for (int i = 0; i < 3; ++i) EXPECT_TRUE(after_hearing({0, 1, 2, 3}).empty());
-  EXPECT_EQ(after_hearing({0, 1, 2, 3}), std::vector<ServerIndex>{2});
-}
-
-TEST_F(HeavyUpdate, DoesNotWaitForAServerThatAloneIsSilent) {
-  EXPECT_TRUE(after_hearing({}).empty());
-  EXPECT_EQ(after_hearing({0, 3}, 1s), std::vector<ServerIndex>{3});
-}
-
-TEST_F(HeavyUpdate, NoProbeCompetesWithItsCopy) {
-  for (const ServerIndex server : {0U, 3U}) query_reply(server, wire::kProbeIds, 0, "");
-  client_.timer_fired(armed(2s), out_);
-  ASSERT_EQ(out_.sends.size(), 1U);
-  EXPECT_TRUE(out_.sends[0].message.has_update());
-}
-
-TEST_F(HeavyUpdate, IsNotWaitedForIfItNeverLeft) {
-  client_.not_sent(first_.update, first_.to[0]);
-  EXPECT_EQ(after_hearing({}), std::vector<ServerIndex>{2});
-}
-
-TEST_F(HeavyUpdate, DoesNotReturnToAServerThatSpeaksAndDoesNotRead) {
-  client_.not_sent(first_.update, first_.to[0]);
-  EXPECT_EQ(after_hearing({0, 1, 2, 3}), std::vector<ServerIndex>{2});
-}
-
-TEST_F(HeavyUpdate, IsNotPassedBackAndForthByTwoThatComeAndGo) {
-  client_.disconnected(1, out_);
-  client_.connected(1, out_);
-  client_.disconnected(2, out_);
-  EXPECT_EQ(last_send().to, std::vector<ServerIndex>{3});
 }
 
 TEST_F(ClientTest, AServerThatFailedIsAvoidedUntilHalfOfAllHaveSince) {

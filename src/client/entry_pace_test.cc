@@ -187,9 +187,9 @@ TEST_F(EntryChoice, AFailedServerReturnsAfterDoublingPauses) {
     servers_.failed(1);
     servers_.heard(1);
     servers_.set_time(now_ + pause - 1s);
-    EXPECT_EQ(servers_.best(1, {}), 2U);
+    EXPECT_EQ(servers_.best(1), 2U);
     servers_.set_time(now_ += pause);
-    EXPECT_EQ(servers_.best(1, {}), 1U);
+    EXPECT_EQ(servers_.best(1), 1U);
   }
 }
 

@@ -39,7 +39,9 @@ class ForgottenSession : public ClientTest {
     sign_all();
   }
   void expect_no_other_session() {
-    for (const Send& send : out_.sends) EXPECT_EQ(update_of(send).session(), update_.session());
+    for (const Send& send : out_.sends) {
+      EXPECT_EQ(send.message.inquiry().updates().at(0).session(), update_.session());
+    }
   }
   void expect_unknown() {
     ASSERT_EQ(out_.completions.size(), 1U);
@@ -169,7 +171,7 @@ TEST_F(SharedKey, DoesNotTakeAnothersResult) {
   wire::Update others = update_of(send);
   others.set_origin(Bytes(wire::kOriginBytes, 'b'));
   reply(send.to[0], others, 0, "", wire::OUTCOME_SESSION_TAKEN);
-  EXPECT_EQ(last_send().to.size(), 4U) << "at once";
+  EXPECT_EQ(std::exchange(out_.sends, {}).size(), 3U) << "It asks the others at once.";
   for (const ServerIndex server : {0U, 3U}) reply(server, others, 1, "the other's");
   EXPECT_TRUE(out_.completions.empty());
   EXPECT_GT(update_of(last_send()).session(), others.session());
@@ -189,7 +191,7 @@ TEST_F(SharedKey, DoesNotRepeatAWriteWhoseResultIsGone) {
   const wire::Update update = update_of(informed(9));
   for (const ServerIndex server : {0U, 3U}) reply(server, update, 1, "", wire::OUTCOME_RESULT_GONE);
   client_.timer_fired(armed(2s), out_);
-  EXPECT_EQ(update_of(last_send()).session(), update.session());
+  EXPECT_EQ(last_send().message.inquiry().updates().at(0).session(), update.session());
   client_.timer_fired(armed(2s), out_);
   EXPECT_TRUE(out_.sends.empty());
   EXPECT_TRUE(out_.completions.at(0).result.error().message.starts_with("it was executed"));

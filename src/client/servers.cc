@@ -43,11 +43,6 @@ bool Servers::disconnect(ServerIndex server) {
   return true;
 }
 
-void Servers::heard(ServerIndex server) {
-  servers_[server].heard = ++now_;
-  servers_[server].silent = false;
-}
-
 // Where many fail it is not their fault, and a liar must not be the only one that is left.
 void Servers::failed(ServerIndex server) {
   await(server);
@@ -62,15 +57,14 @@ void Servers::forgive_own_site() {
   std::erase_if(avoided_, [this](ServerIndex one) { return trust_.site_of(one) == 0; });
 }
 
-std::optional<ServerIndex> Servers::best(std::uint64_t turn,
-                                         const std::set<ServerIndex>& but) const {
-  const ServerList equals = all_best(turn, but);
+std::optional<ServerIndex> Servers::best(std::uint64_t turn) const {
+  const ServerList equals = all_best(turn);
   return equals.empty() ? std::nullopt : std::optional(usual(turn, equals));
 }
 
 std::optional<ServerIndex> Servers::begin_update(std::uint64_t update, std::uint64_t turn,
                                                  std::size_t bytes) {
-  const ServerList equals = all_best(turn, {});
+  const ServerList equals = all_best(turn);
   if (equals.empty()) return std::nullopt;
   return pace_.begin(update, bytes, usual(turn, equals), equals, time_);
 }
@@ -81,23 +75,21 @@ ServerIndex Servers::usual(std::uint64_t turn, const ServerList& equals) const {
   return equals[turn / trust_.sites().front().servers % equals.size()];
 }
 
-ServerList Servers::all_best(std::uint64_t turn, const std::set<ServerIndex>& but) const {
+ServerList Servers::all_best(std::uint64_t turn) const {
   // A whole site is suspect if more of its servers have failed than may be Byzantine.
   std::vector<std::uint32_t> failed(trust_.sites().size());
-  std::vector<std::uint32_t> tried(failed.size());
   for (const ServerIndex one : avoided_) ++failed[trust_.site_of(one)];
-  for (const ServerIndex one : but) ++tried[trust_.site_of(one)];
   // In this order, or who passes nothing on would get updates by being the first to answer.
   const auto rank = [&](ServerIndex one) {
     const std::size_t site = trust_.site_of(one);
     const bool is_suspect = failed[site] >= trust_.sites()[site].thresholds.one_correct;
-    return std::tuple(std::ranges::count(avoided_, one), is_suspect, tried[site], site != 0,
-                      is_slow(one, time_), servers_[one].silent);
+    return std::tuple(std::ranges::count(avoided_, one), is_suspect, site != 0, is_slow(one, time_),
+                      servers_[one].silent);
   };
   ServerList found;
   for (std::size_t i = 0; i < servers_.size(); ++i) {
     const auto one = static_cast<ServerIndex>((turn + i) % servers_.size());
-    if (!connected_.contains(one) || but.contains(one) || !trust_.takes_updates(one)) continue;
+    if (!connected_.contains(one) || !trust_.takes_updates(one)) continue;
     if (!found.empty() && rank(one) < rank(found.front())) found.clear();
     if (found.empty() || rank(one) == rank(found.front())) found.push_back(one);
   }

@@ -19,8 +19,6 @@ namespace steward::client {
 
 class Servers {
  public:
-  using Moment = std::uint64_t;  // counts events here
-
   explicit Servers(Trust trust);
 
   void set_time(Duration time);  // of the host's monotonic clock
@@ -34,11 +32,9 @@ class Servers {
 
   // Nothing can be ordered then, but the executors converge. A read is therefore repeated until its
   // deadline, and each round lasts a whole timeout.
-  bool has_only_executors() const { return !answering_.empty() && !best(0, {}); }
+  bool has_only_executors() const { return !answering_.empty() && !best(0); }
 
-  Moment now() const { return now_; }
-  void heard(ServerIndex server);
-  bool heard_since(ServerIndex server, Moment then) const { return servers_[server].heard > then; }
+  void heard(ServerIndex server) { servers_[server].silent = false; }
 
   // It owes an answer: silent until it is heard.
   void await(ServerIndex server) { servers_[server].silent = true; }
@@ -51,8 +47,8 @@ class Servers {
   void failed(ServerIndex server);
   void forgive_own_site();
 
-  // The best one for an update outside `but`; `turn` spreads requests over those that are as good.
-  std::optional<ServerIndex> best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
+  // The best one for an update; `turn` spreads requests over those that are as good.
+  std::optional<ServerIndex> best(std::uint64_t turn) const;
 
   // The server for the first copy of an update, which is timed until end_update().
   std::optional<ServerIndex> begin_update(std::uint64_t update, std::uint64_t turn,
@@ -68,13 +64,12 @@ class Servers {
 
  private:
   struct Server {
-    Moment heard = 0;
     bool silent = false;
     Avoidance after_failure;
   };
 
   // Those that are equally good, in the order of their indices from `turn` on.
-  ServerList all_best(std::uint64_t turn, const std::set<ServerIndex>& but) const;
+  ServerList all_best(std::uint64_t turn) const;
   ServerIndex usual(std::uint64_t turn, const ServerList& equals) const;
 
   Trust trust_;
@@ -82,7 +77,6 @@ class Servers {
   std::size_t entries_ = 0;  // servers that take updates
   std::set<ServerIndex> connected_;
   std::set<ServerIndex> answering_;  // of these
-  Moment now_ = 0;
   Duration time_{0};
   EntryPace pace_;  // of its own site
   // The last to have failed; also over a new connection, which costs a liar nothing.

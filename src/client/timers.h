@@ -5,9 +5,8 @@
 
 namespace steward::client {
 
-inline constexpr std::uint32_t kMaxDoublings = 3;   // of T0
 inline constexpr std::uint32_t kProbeAttempts = 4;  // before updates go without their answers
-inline constexpr std::uint32_t kMaxPatience = 1 << kMaxDoublings;
+inline constexpr std::uint32_t kMaxPatience = 8;    // for a round of a read, in T0
 
 // Two timers a request; their ids carry the request's.
 enum class TimerKind : std::uint64_t { kRetry = 0, kDeadline = 1 };
@@ -21,6 +20,7 @@ inline constexpr TimerId kForgiveTimer = ~TimerId{0};
 inline constexpr TimerId kSignalTimer = kForgiveTimer - 1;
 inline constexpr TimerId kQuorumReadsTimer = kForgiveTimer - 3;  // Deadlines have odd ids.
 inline constexpr TimerId kBarrierTimer = kForgiveTimer - 5;
+inline constexpr TimerId kRoomTimer = kForgiveTimer - 7;
 
 constexpr bool is_deadline(TimerId timer) {
   return timer != kIdleTimer && timer != kForgiveTimer &&

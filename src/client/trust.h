@@ -32,6 +32,7 @@ class Trust {
 
   std::uint32_t servers() const { return static_cast<std::uint32_t>(site_of_.size()); }
   const std::vector<SiteTrust>& sites() const { return sites_; }
+  const Thresholds& among_sites() const { return among_sites_; }
   std::size_t site_of(ServerIndex server) const { return site_of_[server]; }  // 0: its own
   bool answers(ServerIndex server) const { return answers_[server]; }
   bool takes_updates(ServerIndex server) const {

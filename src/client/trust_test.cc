@@ -2,8 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "client/client.h"
-#include "client/heavy_updates.h"
 
 namespace steward::client {
 namespace {
@@ -66,7 +67,11 @@ class AllSites : public testing::Test {
     client_.update_signed(out_.to_sign.back().request, {}, out_);
     return receiver() / 4;
   }
-  ServerIndex receiver() const { return out_.sends.back().to.front(); }
+  ServerIndex receiver() const {
+    return std::ranges::find_last_if(out_.sends, [](const Send& one) { return one.update != 0; })
+        .front()
+        .to.front();
+  }
 
   Client client_{{.client = "key",
                   .trust = Trust(std::vector<SiteTrust>(4, {4, {2, 3}}), {2, 3}),
@@ -76,7 +81,7 @@ class AllSites : public testing::Test {
 
 TEST_F(AllSites, ASiteWhoseServersLeaveWithUpdatesIsAvoidedForAWhile) {
   EXPECT_EQ(submit(), 0U);
-  while (receiver() < 4) client_.disconnected(receiver(), out_);
+  client_.disconnected(receiver(), out_);
   for (ServerIndex server = 0; server < 4; ++server) client_.connected(server, out_);
   EXPECT_EQ(submit(), 0U) << "One server may be faulty in a correct site.";
   client_.disconnected(receiver(), out_);
@@ -107,61 +112,12 @@ TEST_F(AllSites, ASiteThatFailsAgainIsAvoidedForLonger) {
   EXPECT_EQ(fail_until_avoided(), 4s);
 }
 
-TEST_F(AllSites, ALargeUpdateIsRepeatedToADifferentSiteEachTime) {
-  std::set<ServerIndex> sites = {submit(100'000)};
-  const TimerId retry = out_.timers.back().timer;
-  for (std::size_t sent = 1; sent < 4;) {
-    out_ = {};
-    client_.timer_fired(retry, out_);
-    if (out_.sends.empty() || !out_.sends.back().message.has_update()) continue;
-    sites.insert(receiver() / 4);
-    ++sent;
-  }
-  EXPECT_EQ(sites.size(), 4U);
-}
-
-TEST_F(AllSites, AnUpdateOfAFewKilobytesIsRepeatedToOneServerAtATime) {
-  submit(5'000);
-  const TimerId retry = out_.timers.back().timer;
-  out_ = {};
-  client_.timer_fired(retry, out_);
-  ASSERT_EQ(out_.sends.size(), 1U);
-  EXPECT_TRUE(out_.sends[0].message.has_update());
-  EXPECT_EQ(out_.sends[0].to.size(), 1U);
-}
-
-TEST_F(AllSites, MissingRepliesToALargeUpdateAreNotSoughtInSilentSites) {
-  submit(100'000);
-  const TimerId retry = out_.timers.back().timer;
-  wire::ClientMessage message;
-  wire::Reply& reply = *message.mutable_reply();
-  reply.set_client("key");
-  reply.set_session(1);
-  reply.set_timestamp(1);
-  reply.set_outcome(wire::OUTCOME_EXECUTED);
-  for (const ServerIndex from : {0U, 1U, 9U}) client_.received(from, message, out_);
-  for (int period = 0; period < 2; ++period) client_.timer_fired(retry, out_);
-  EXPECT_EQ(out_.sends.back().to, (ServerList{2, 3, 8, 10, 11}));
-}
-
-TEST(HeavyUpdates, ALightLoadIsRepeatedToAllUnlessSingleCopiesReachTheResultsOfOtherSites) {
-  const SiteTrust plain{4, {2, 3}};
-  const SiteTrust trusted{3, {2, 2}, 3};
-  EXPECT_EQ(patience_for(Trust({plain}), 5'000, 5'000), 0U);
-  EXPECT_EQ(patience_for(Trust({plain, plain, plain, plain}, {2, 3}), 5'000, 5'000), 1U);
-  EXPECT_EQ(patience_for(Trust({plain, trusted, trusted, trusted}, {2, 3}), 5'000, 5'000), 0U);
-}
-
-TEST_F(AllSites, AfterAnOutageOnlyTheOwnSiteGetsCopiesOfALargeUpdate) {
+TEST_F(AllSites, AfterAnOutageOneServerGetsACopy) {
   submit(100'000);
   for (ServerIndex server = 0; server < 16; ++server) client_.disconnected(server, out_);
   out_ = {};
   for (ServerIndex server = 0; server < 16; ++server) client_.connected(server, out_);
-  ServerList receivers;
-  for (const Send& send : out_.sends) {
-    receivers.insert(receivers.end(), send.to.begin(), send.to.end());
-  }
-  EXPECT_EQ(receivers, (ServerList{0, 1, 2, 3}));
+  EXPECT_EQ(std::ranges::count(out_.sends, 1U, &Send::update), 1);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // A client of a site with trusted nodes.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -67,6 +68,10 @@ class TrustedSiteClient : public ::testing::Test {
     time_out();
   }
   ServerList receivers() const { return out_.sends.back().to; }
+  std::ptrdiff_t inquiries() const {
+    return std::ranges::count_if(out_.sends,
+                                 [](const Send& one) { return one.message.has_inquiry(); });
+  }
 
   Client client_{options()};
   Output out_;
@@ -88,10 +93,10 @@ TEST_F(TrustedSiteClient, AnUpdateGoesToANodeAndOnlyExecutorsAnswerIt) {
   EXPECT_EQ(out_.completions.size(), 1U);
 }
 
-TEST_F(TrustedSiteClient, ALateUpdateGoesToEveryone) {
+TEST_F(TrustedSiteClient, EveryoneIsAskedAboutALateUpdate) {
   submit();
   time_out();
-  EXPECT_EQ(receivers().size(), 6U);
+  EXPECT_EQ(inquiries(), 6);
 }
 
 TEST_F(TrustedSiteClient, AnUpdateThatOnlyExecutorsHaveGoesToTheFirstNodeThatReturns) {
@@ -107,7 +112,7 @@ TEST_F(TrustedSiteClient, ARefusalOfANodeMakesItAskTheExecutors) {
   reply(0, wire::OUTCOME_SESSION_EXPIRED);
   EXPECT_EQ(out_.sends.size(), 1U);
   reply(node, wire::OUTCOME_SESSION_EXPIRED);
-  EXPECT_EQ(receivers().size(), 6U);
+  EXPECT_EQ(inquiries(), 4);
   EXPECT_EQ(out_.to_sign.size(), 1U);
   reply(1, wire::OUTCOME_SESSION_EXPIRED);
   EXPECT_EQ(out_.to_sign.size(), 2U);

@@ -179,12 +179,6 @@ inline Duration pause_below_saturation(Duration crossing, std::uint32_t updates_
 // check of pace therefore ends the updates of each site that has met the bound.
 inline bool pace_updates_end(Duration best_mean, Duration bound) { return best_mean <= bound; }
 
-// "A large update is repeated late", because its copies could overload the links. A client that
-// has backed off needs one period for its probe before it repeats a small one.
-inline Duration time_to_repeat(const ClusterConfig& config, bool are_updates_small) {
-  return (are_updates_small ? 1 : 8) * config.timeouts.client_retry;
-}
-
 // Old logs: below version 9, back-offs outlive their causes, and a server that has left its view
 // alone stays there after a raise.
 inline bool owes_quick_failover(Rules rules) { return rules.has(Feature::kEndingBackOffs); }

@@ -91,7 +91,7 @@ inline constexpr Need kNeeds[] = {
     {"imported rule", Feature::kImportedRules},
     {"replaced users", Feature::kImportedRules},
     {"ordered read", Feature::kUnstoredReads, Difference::kCheckpoint},
-    {"write with a margin", Feature::kWriteWindows},
+    {"write with a margin", Feature::kWriteWindows, Difference::kCheckpoint},
     {"write as a barrier", Feature::kReadBarriers},
     {"results of two processes", Feature::kAwaitedResults, Difference::kCheckpoint},
     {"cleanup in a full store", Feature::kUnchargedRebuilds},

@@ -170,10 +170,14 @@ TEST_F(QuietSite, RepeatsAVeryLargeWriteThatASilentServerHolds) {
 
 // The new leader's status would otherwise come only after a second.
 TEST_F(LostLeader, LearnsOfItsSuccessorWhenItsPeersHaveConnectedAgain) {
+  world_->stop_clients();  // Any message of the new view would tell it too.
+  world_->run_for(100ms);
   for (const ServerIndex peer : {1U, 2U, 3U}) world_->machine({0, peer}).lose_peer({0, 0}, true);
   world_->network().cut_server({0, 0}, true);
-  world_->run_for(1200ms);
+  world_->run_for(1330ms);
   world_->heal();
+  world_->run_for(20ms);
+  ASSERT_EQ(status({0, 0}).local_view(), 0U) << "A periodic status has come at this moment.";
   for (const ServerIndex peer : {1U, 2U, 3U}) world_->machine({0, peer}).lose_peer({0, 0}, false);
   world_->run_for(20ms);
   EXPECT_EQ(status({0, 0}).local_view(), 1U);

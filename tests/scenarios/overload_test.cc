@@ -179,7 +179,7 @@ TEST_F(Overload, ServersReportThatTheirOwnClientsWait) {
     make(test_cluster(3, 4, LocalProtocol::kPbft, wide), 1, 500ms);
     world_->run_for(1s);
     world_->network().cut_site(2, true);
-    world_->run_for(4s);
+    world_->run_for(6s);
     for (ServerIndex server = 0; server < 4; ++server) {
       EXPECT_EQ(counter({2, server}, wire::counters::kClientsWaiting), 1U);
     }

@@ -20,7 +20,7 @@ class PostponedBatches : public PaceCase {
   // Returns the longest wait of the leader site's clients, who write again as soon as they can.
   // On these links, the pause between proposals exceeds the allowance of a local leader.
   double round_trips_for_a_write(ClusterConfig config) {
-    constexpr Duration kLatency = 310ms;
+    constexpr Duration kLatency = 300ms;
     config.topology.wide.latency = kLatency;
     begin(config, with_users(90));
     run(5s);  // The windows for bodies grow meanwhile.
@@ -76,7 +76,7 @@ TEST_F(PostponedBatches, BlameNobodyAtAChangeAndEndWithTheLoad) {
     (void)take_probe_counts();
     // At some moments, the switch loses a message to a node that has not entered the next epoch
     // yet. Its link is rightly charged for the repeat, which is not the subject here.
-    run(6600ms);
+    run(6340ms);
     EXPECT_GT(take_probe_counts().at("leader spaces its proposals"), 0U);
     expect_calm();
 

@@ -13,10 +13,14 @@ namespace {
 class RecordsItsClients final : public Strategy {
  public:
   std::string name() const override { return "records its clients"; }
-  Frame receive_from_client(const Scene& /*scene*/, const Bytes& /*client*/, Frame frame) override {
+  Frame receive_from_client(const Scene& /*scene*/, const Bytes& client, Frame frame) override {
     wire::ClientMessage message;
-    if (message.ParseFromString(*frame) && message.has_update()) {
-      last_update.ParseFromString(message.update().update());
+    if (!message.ParseFromString(*frame)) return frame;
+    for (const wire::UpdateName& name : message.inquiry().updates()) {
+      if (name.bytes() < kMarkedBytes) continue;
+      marked_update.set_client(client);
+      marked_update.set_session(name.session());
+      marked_update.set_timestamp(name.timestamp());
     }
     return frame;
   }
@@ -26,7 +30,8 @@ class RecordsItsClients final : public Strategy {
     return answer;
   }
 
-  wire::Update last_update;
+  static constexpr std::size_t kMarkedBytes = 5000;
+  wire::Update marked_update;  // It has the name of the last one of that size.
   std::uint64_t parts_given = 0;
 };
 
@@ -144,10 +149,10 @@ class ChangeMeetsForgery : public Reconfiguration {
   }
   static std::set<std::uint32_t> all_in(std::uint32_t number) { return {number}; }
 
-  // Servers 2 and 3 are replaced. The link waits for the new ones until server 3 has seen an update
-  // that comes too late for the old epoch, and which is returned.
+  // Servers 2 and 3 are replaced. The link waits for the new ones until server 3 is asked about an
+  // update that comes too late for the old epoch, and which is returned.
   wire::Update update_during_the_switch() {
-    const wire::Update& seen = record({0, 3}).last_update;
+    const wire::Update& seen = record({0, 3}).marked_update;
     std::vector<Bytes> joining;
     world_->reconfigurer().change([&joining](epochs::Draft& draft, const auto& new_key) {
       for (const ServerIndex index : {2U, 3U}) {
@@ -161,10 +166,11 @@ class ChangeMeetsForgery : public Reconfiguration {
     EXPECT_TRUE(ends());
     kv::Request request;
     kv::Command& command = *request.add_commands();
-    for (const char* arg : {"SET", "key", "value"}) command.add_args(arg);
+    for (const char* arg : {"SET", "key"}) command.add_args(arg);
+    command.add_args(Bytes(RecordsItsClients::kMarkedBytes, 'v'));
     world_->clients(0).submit(request.SerializeAsString(),
                               [this](const Result<Bytes>& result) { answer_ = result.value(); });
-    EXPECT_TRUE(within(10s, [&] { return seen.payload() == request.SerializeAsString(); }));
+    EXPECT_TRUE(within(10s, [&] { return seen.session() != 0; }));
     EXPECT_EQ(epoch(), 0U);
     for (const Bytes& key : joining) world_->cluster().host(key).pause(false);
     return seen;

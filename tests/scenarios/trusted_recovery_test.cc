@@ -21,7 +21,7 @@ class TrustedRecovery : public TrustedCase {
     watch([&](ServerId from, ServerId, const wire::Envelope& envelope) {
       wire::Forward forward;
       const bool is_one = from.site == site && envelope.kind() == wire::KIND_FORWARD &&
-                          forward.ParseFromString(envelope.body());
+                          forward.ParseFromString(envelope.body()) && !forward.updates().empty();
       if (is_one) update = forward.updates(0);
       return false;
     });

@@ -212,6 +212,9 @@ struct Options {
   // Peers are far away, over links that lose nothing unless they say so (BLink). Statuses are then
   // for what else keeps a peer behind: only while work is unfinished, and less and less often.
   bool reliable = false;
+  // A Status is first answered with an offer, and batches follow only if its sender takes that
+  // (docs/protocols/repeats.md#status). A saved core does not remember the offers.
+  bool offers_first = false;
   // A peer only reports a suspicion until enough others share it. Feature::kJointViewChanges makes
   // that the rule for timeouts, and this option extends it to SuspectLeader and to all versions.
   bool asks_first = false;

@@ -43,27 +43,47 @@ void Retransmission::on_status(const Message& message, Actions& actions) {
   exchange_.heard(peer, status.committed());
   suspicion_.on_status(peer, status);
   if (!exchange_.may_answer(peer)) return rejections_.increment(counters::kExcessStatus);
-  const bool more = message.answerable && answer(message, actions);
-  view_changer_.on_status(message, actions);
+  const bool may_repeat = !options_.offers_first || takes_new_offer(peer, status);
+  const Sequence unsent = message.answerable ? answer(message, may_repeat, actions) : 0;
+  const bool withholds_view_change = view_changer_.on_status(message, actions, may_repeat);
+  // Two peers that both make progress would otherwise offer each other batches for ever.
+  const bool may_offer = may_repeat || (status.offer() == 0 && status.taken_offer() == 0);
+  const bool has_more = (unsent > 0 || withholds_view_change) && may_offer;
+  // An offer arrives behind whatever was on its way, and this peer may have had that by now.
+  const Sequence shown = status.offer() > 0 ? status.offered_sequence() : status.committed();
+  const bool lacks = shown > log_.committed() || view_changer_.is_behind(peer, status) ||
+                     misses_proposal(peer, status);
   // If this peer has more to give or to get, its own Status brings the other's next one at once.
-  if (more || status.committed() > log_.committed() || view_changer_.is_behind(peer, status) ||
-      misses_proposal(peer, status) || suspicion_.is_news_to(status)) {
-    status_.send(peer, actions);
-  }
+  if (!has_more && !lacks && !suspicion_.is_news_to(status)) return;
+  status_.send(peer, actions);
+  if (!options_.offers_first) return;
+  wire::Status& own = *actions.sends.back().body.mutable_status();
+  if (lacks) own.set_taken_offer(status.offer());
+  if (!has_more) return;
+  own.set_offer(++offers_);
+  own.set_offered_sequence(unsent);
 }
 
-bool Retransmission::answer(const Message& message, Actions& actions) const {
+bool Retransmission::takes_new_offer(PeerId peer, const wire::Status& status) {
+  if (status.taken_offer() <= spent_offers_[peer]) return false;
+  probe<"peer takes an offer of batches">();
+  spent_offers_[peer] = offers_;
+  return true;
+}
+
+Sequence Retransmission::answer(const Message& message, bool may_repeat, Actions& actions) const {
   const PeerId peer = message.from;
   const wire::Status& status = message.body.status();
   const auto* former = log_.former_certificate(status.stable(), status.committed());
   if (former != nullptr) show_checkpoint(peer, *former, actions);
-  const bool more = resend_slots(message, actions);
+  const Sequence unsent = resend_slots(message, may_repeat, actions);
   if (status.stable() < log_.stable()) show_checkpoint(peer, log_.stable_certificate(), actions);
   if (incarnations_.voting()) checkpoints_.resend_votes(status.stable(), peer, actions);
-  return more;
+  return unsent;
 }
 
-bool Retransmission::resend_slots(const Message& message, Actions& actions) const {
+Sequence Retransmission::resend_slots(const Message& message, bool may_repeat,
+                                      Actions& actions) const {
   const PeerId peer = message.from;
   const wire::Status& status = message.body.status();
   const std::size_t most = options_.reliable ? kBatchesAmongSites : kBatchesPerAnswer;
@@ -73,6 +93,7 @@ bool Retransmission::resend_slots(const Message& message, Actions& actions) cons
   // The peer needs a snapshot, and batches that it cannot execute would only delay that.
   const bool has_gap = message.stops_at_gap && status.committed() < log_.committed() &&
                        !slots.contains(status.committed() + 1);
+  Sequence unsent = 0;
   for (auto entry = slots.upper_bound(status.committed()); entry != slots.end(); ++entry) {
     const auto& [n, slot] = *entry;
     const Sequence bit = n - status.committed() - 1;
@@ -80,16 +101,23 @@ bool Retransmission::resend_slots(const Message& message, Actions& actions) cons
     if (!slot.chosen) {
       const bool with_proposal = (status.proposed() >> bit & 1) == 0;
       const bool may_vote = n > log_.committed() && incarnations_.voting();
-      if (may_vote) normal_case_.resend_votes(n, slot, with_proposal, peer, actions);
+      if (!may_vote) continue;
+      normal_case_.resend_votes(n, slot, with_proposal && may_repeat, peer, actions);
+      const bool has_proposal = view_.is_leader() && view_.is_filled(slot);
+      if (with_proposal && has_proposal && !may_repeat && unsent == 0) unsent = n;
       continue;
     }
     if (has_gap) continue;
+    if (!may_repeat) {
+      if (unsent == 0) unsent = n;
+      continue;
+    }
     bytes += slot.chosen->batch->encoded.size();
-    if (batches == most || (batches > 0 && bytes > kBytesPerAnswer)) return true;
+    if (batches == most || (batches > 0 && bytes > kBytesPerAnswer)) return n;
     ++batches;
     actions.sends.push_back({peer, committed_body(n, *slot.chosen), slot.chosen->batch, false});
   }
-  return false;
+  return unsent;
 }
 
 // This returns true if the leader site reports a proposal that never came. The leader may be alone

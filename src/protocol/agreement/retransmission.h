@@ -5,6 +5,9 @@
 // thread-safe.
 #pragma once
 
+#include <cstdint>
+#include <map>
+
 #include "protocol/agreement/checkpointing.h"
 #include "protocol/agreement/core.h"
 #include "protocol/agreement/current_view.h"
@@ -48,9 +51,10 @@ class Retransmission {
   void resend_promises(Actions& actions) const;
 
  private:
-  // These two return true if a limit has left batches unsent.
-  bool answer(const Message& message, Actions& actions) const;
-  bool resend_slots(const Message& message, Actions& actions) const;
+  bool takes_new_offer(PeerId peer, const wire::Status& status);
+  // These two return the first batch that they have left unsent, or 0.
+  Sequence answer(const Message& message, bool may_repeat, Actions& actions) const;
+  Sequence resend_slots(const Message& message, bool may_repeat, Actions& actions) const;
   bool misses_proposal(PeerId peer, const wire::Status& status) const;
 
   const Options& options_;
@@ -64,6 +68,9 @@ class Retransmission {
   const NormalCase& normal_case_;
   ViewChanger& view_changer_;
   metrics::Counters& rejections_;
+  std::uint64_t offers_ = 0;
+  // A peer that takes one of the offers up to this has not yet seen the last answer to it.
+  std::map<PeerId, std::uint64_t> spent_offers_;
 };
 
 }  // namespace steward::agreement

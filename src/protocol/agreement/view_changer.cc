@@ -157,13 +157,24 @@ void ViewChanger::resend(Actions& actions) const {
   if (view_.number() > 0 && view_.is_leader()) send_all(view_.announcement(), actions);
 }
 
-void ViewChanger::on_status(const Message& message, Actions& actions) {
-  if (!suspicion_.enabled()) return;
+bool ViewChanger::on_status(const Message& message, Actions& actions, bool may_repeat) {
+  if (!suspicion_.enabled()) return false;
+  const wire::Status& status = message.body.status();
+  if (status.changing()) status_.note_claim(message.from, status.view());
+  if (!incarnations_.voting()) return false;
+  if (view_.installed()) {
+    show_installed_if_lacking(message, actions);
+  } else if (lacks_own_view_change(message)) {
+    if (!may_repeat) return true;
+    actions.sends.push_back(
+        {message.from, body_of(log_.view_change_record()->own()), nullptr, true});
+  }
+  return false;
+}
+
+void ViewChanger::show_installed_if_lacking(const Message& message, Actions& actions) {
   const PeerId peer = message.from;
   const wire::Status& status = message.body.status();
-  if (status.changing()) status_.note_claim(peer, status.view());
-  if (!incarnations_.voting()) return;
-  if (!view_.installed()) return show_view_change(message, actions);
   const View view = view_.number();
   const bool lacks_view = status.view() < view || (status.view() == view && status.changing());
   // The site may have dropped the proof of this view, and the next repetition can be far away.
@@ -182,11 +193,10 @@ void ViewChanger::on_status(const Message& message, Actions& actions) {
   if (message.answerable) show_installed(peer, actions);
 }
 
-void ViewChanger::show_view_change(const Message& message, Actions& actions) const {
+bool ViewChanger::lacks_own_view_change(const Message& message) const {
   const wire::Status& status = message.body.status();
   const bool holds_ours = options_.self < 64 && (status.view_changes() >> options_.self & 1) != 0;
-  if (!message.answerable || holds_ours || status.view() > view_.number()) return;
-  actions.sends.push_back({message.from, body_of(log_.view_change_record()->own()), nullptr, true});
+  return message.answerable && !holds_ours && status.view() <= view_.number();
 }
 
 void ViewChanger::show_installed(PeerId peer, Actions& actions) const {

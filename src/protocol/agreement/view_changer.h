@@ -56,8 +56,9 @@ class ViewChanger {
 
   // This sends this peer's ViewChange or NewView to all peers again.
   void resend(Actions& actions) const;
-  // This answers a Status with the ViewChange or the installed view that its sender lacks.
-  void on_status(const Message& message, Actions& actions);
+  // This answers a Status with the ViewChange or the installed view that its sender lacks. Unless
+  // it `may_repeat` the ViewChange, it returns true instead.
+  bool on_status(const Message& message, Actions& actions, bool may_repeat = true);
   // This returns true if the sender of a Status knows a view or a view change that is missing here.
   bool is_behind(PeerId peer, const wire::Status& status) const;
 
@@ -80,7 +81,8 @@ class ViewChanger {
   HeldNewView choose_view_changes(bool from_all, Actions& actions);
   void install_highest_complete(Actions& actions);
   void install(HeldNewView new_view, Actions& actions);
-  void show_view_change(const Message& message, Actions& actions) const;  // It answers a Status.
+  bool lacks_own_view_change(const Message& message) const;
+  void show_installed_if_lacking(const Message& message, Actions& actions);  // It answers a Status.
   void show_installed(PeerId peer, Actions& actions) const;
 
   const Options& options_;

@@ -26,18 +26,6 @@ std::vector<typename Map::iterator> round_robin(Map& map, const typename Map::ke
 
 }  // namespace
 
-std::pair<std::uint64_t, std::uint64_t> link_range(const wire::SiteData& data) {
-  std::uint64_t first = 0;
-  std::uint64_t last = 0;
-  for (const wire::Leaf& leaf : data.leaves()) {
-    if (leaf.type() == wire::LEAF_ACK) continue;
-    // A skip voids all before it, so it may be drawn whatever is missing.
-    if (first == 0) first = leaf.type() == wire::LEAF_SKIP ? 1 : leaf.link_sequence();
-    last = leaf.link_sequence();
-  }
-  return {first, last};
-}
-
 // One batch being filled. It is full or it is not, for small events and large ones alike: were only
 // the large refused, they could wait for ever.
 class EventQueue::Drawer {
@@ -329,6 +317,22 @@ std::vector<std::shared_ptr<const wire::SiteData>> EventQueue::data_until(SiteId
     all.push_back(one.data);
   }
   return all;
+}
+
+const Bytes* EventQueue::waiting_update(const UpdateKey& key) const {
+  const auto client = clients_.find(key.client);
+  if (client == clients_.end()) return nullptr;
+  const auto found = std::ranges::find(client->second.waiting, key, &QueuedUpdate::key);
+  return found == client->second.waiting.end() ? nullptr : &found->encoded;
+}
+
+std::uint64_t EventQueue::first_missing(SiteId from) const {
+  if (!links_.contains(from)) return 1;
+  std::uint64_t next = links_.at(from).next;
+  for (const auto& [first, one] : links_.at(from).waiting) {
+    if (first <= next) next = std::max(next, link_range(*one.data).second + 1);
+  }
+  return next;
 }
 
 bool EventQueue::has_next(const LinkQueue& link) {

@@ -3,8 +3,8 @@
 // its size, and links and clients begin a batch alternately. Every server keeps the queues; the
 // local leader draws batches from them. Bounded per queue and in total, the total being large
 // enough for all links: a site that lies and fills its queue takes no room from others, and a
-// client gets no more than it leaves free to the next one. What does not fit is dropped and comes
-// again by retransmission.
+// client gets no more than it leaves free to the next one. What does not fit is dropped, and is
+// asked for when its sender names it.
 //
 // Not thread-safe. No order depends on hashing or addresses.
 #pragma once
@@ -22,6 +22,7 @@
 #include "common/time.h"
 #include "protocol/signing/renewal_slot.h"
 #include "protocol/site/application.h"
+#include "protocol/site/link_range.h"
 #include "protocol/site/update_window.h"
 #include "wire/site.pb.h"
 
@@ -65,6 +66,17 @@ class EventQueue {
   // Is there an update, waiting or drawn, of which this is true?
   bool has_update(const std::function<bool(const UpdateKey&)>& what) const;
   bool knows(const UpdateKey& key) const { return known_updates_.contains(key); }
+  // Returns the update if it waits, and null if it is unknown or drawn.
+  const Bytes* waiting_update(const UpdateKey& key) const;
+  bool has_room(const Bytes& client, std::size_t bytes) const {
+    const auto found = clients_.find(client);
+    return found == clients_.end() ? fits({}, bytes) : fits(found->second, bytes);
+  }
+  // Returns the first link sequence from that site that is neither drawn nor waiting.
+  std::uint64_t first_missing(SiteId from) const;
+  bool has_only_spare_data(SiteId from) const {
+    return links_.contains(from) && has_next(links_.at(from)) && !first_urgent(links_.at(from));
+  }
   bool has_acknowledgement(SiteId from) const {
     return links_.contains(from) && links_.at(from).ack_only != nullptr;
   }
@@ -247,8 +259,5 @@ class EventQueue {
   SiteId last_link_ = 0;
   bool clients_first_ = false;
 };
-
-// First and last link sequence in a SiteData; {0, 0} when it holds only acknowledgements.
-std::pair<std::uint64_t, std::uint64_t> link_range(const wire::SiteData& data);
 
 }  // namespace steward::site

@@ -19,6 +19,7 @@ steward_library(ordering
     composed/leader_pace.cc composed/leader_site_pace.cc composed/link_arrivals.cc
     composed/link_pace.cc composed/link_schedule.cc composed/brake.cc
     proposal_spacing.cc composed/spare_events.cc pace/offer_credit.cc
+    composed/forward_inquiries.cc composed/shown_events.cc
   DEPS steward_verify steward_config HEADERS wire JOINED)
 steward_test(ordering
   SOURCES awaited_test.cc recovery/births_test.cc empty_batches_test.cc evidence_keeper_test.cc
@@ -42,5 +43,5 @@ steward_test(ordering
     composed/link_pace_test.cc composed/link_schedule_test.cc
     composed/brake_test.cc proposal_spacing_test.cc composed/spare_events_test.cc
     steward/global_renewals_test.cc lead/fitness_test.cc pace/offer_credit_test.cc
-    recovery/confirmation_test.cc steward/opening_batch_test.cc
+    recovery/confirmation_test.cc steward/opening_batch_test.cc composed/shown_events_test.cc
   DEPS steward_ordering HEADERS wire JOINED)

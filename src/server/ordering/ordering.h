@@ -95,6 +95,10 @@ class Ordering {
 
   // --- Questions
 
+  // Whether this server keeps the update until it is executed. An executor wants none.
+  virtual bool holds(const site::UpdateKey& /*key*/) const { return true; }
+  // Whether it would now keep further updates of this client with so many bytes in all.
+  virtual bool has_room(const Bytes& /*client*/, std::size_t /*bytes*/) const { return true; }
   virtual bool voting() const = 0;
   // False while the site may have lost writes that it has acknowledged.
   virtual bool may_read() const = 0;

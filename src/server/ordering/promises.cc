@@ -25,6 +25,7 @@ Binding binding(wire::Kind kind) {
     // Questions, and what shows itself to be right.
     case wire::KIND_SHARE_REQUEST:
     case wire::KIND_FORWARD:
+    case wire::KIND_LINK_NAMES:
     case wire::KIND_STATE_REQUEST:
     case wire::KIND_STATE:
     case wire::KIND_PROPOSALS:

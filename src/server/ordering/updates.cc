@@ -1,9 +1,19 @@
 #include "server/ordering/updates.h"
 
+#include <utility>
+
 #include "wire/bulk.h"
 #include "wire/limits.h"
 
 namespace steward::ordering {
+
+void send_inquiry(const std::vector<ServerId>& to, wire::Inquiry inquiry, step::Outbox& box,
+                  bool overdue) {
+  wire::Forward message;
+  message.set_overdue(overdue);
+  *message.mutable_inquiry() = std::move(inquiry);
+  box.send(to, wire::KIND_FORWARD, message);
+}
 
 // A large update travels alone, so that nothing waits for it and a repeat of it is recognised.
 void send_updates(const std::vector<ServerId>& to, const std::vector<Bytes>& updates,

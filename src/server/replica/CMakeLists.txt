@@ -6,7 +6,7 @@ steward_library(admission
   DEPS steward_ordering steward_epochs HEADERS wire JOINED)
 steward_library(replica
   SOURCES clock_reporter.cc epoch/handover.cc epoch/joining_server.cc epoch/state_offers.cc epoch/state_pull.cc
-    coming_updates.cc server.cc
+    coming_updates.cc server.cc update_intake.cc
   DEPS steward_admission steward_delivery steward_state HEADERS wire JOINED)
 steward_test(replica
   SOURCES admission_test.cc epoch/epoch_store_test.cc epoch/question_routes_test.cc

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "common/probe.h"
-#include "wire/client.pb.h"
+#include "wire/inquiries.h"
 #include "wire/schema.h"
 #include "wire/windows.h"
 
@@ -28,9 +28,21 @@ Admission::Limits Admission::client_limits(const ClusterConfig& config, SiteId s
   return limits;
 }
 
-// The verifier refuses a frame that is not what its first field says.
+// The verifier refuses a frame that is not what its first field says. An inquiry must not overtake
+// the updates that it names.
 Admission::Lane Admission::lane_of(const Bytes& client, BytesView frame) {
-  return {client, wire::first_field(frame) != wire::ClientMessage::kUpdateFieldNumber};
+  const std::uint32_t field = wire::first_field(frame);
+  return {client, field != wire::ClientMessage::kUpdateFieldNumber &&
+                      field != wire::ClientMessage::kInquiryFieldNumber};
+}
+
+// The signature is not checked, because the notice goes only to the sender.
+std::optional<wire::ClientMessage> Admission::notice_for(BytesView frame) {
+  if (wire::first_field(frame) != wire::ClientMessage::kUpdateFieldNumber) return std::nullopt;
+  const auto message = wire::read<wire::ClientMessage>(frame, "update");
+  wire::Update update;
+  if (!message || !update.ParseFromString(message->update().update())) return std::nullopt;
+  return wire::notice_of_full(update.session(), update.timestamp());
 }
 
 bool Admission::admit(const Bytes& source, std::size_t frame_bytes) {

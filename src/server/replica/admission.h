@@ -17,6 +17,7 @@
 #include "common/throttle.h"
 #include "protocol/site/application.h"
 #include "steward/cluster_config.h"
+#include "wire/client.pb.h"
 
 namespace steward::replica {
 
@@ -46,10 +47,12 @@ class Admission {
   // The frames of one lane begin to be served in order.
   struct Lane {
     Bytes source;
-    bool reads = false;  // all that a client sends except updates
+    bool reads = false;  // all that a client sends except updates and inquiries about them
     auto operator<=>(const Lane&) const = default;
   };
   static Lane lane_of(const Bytes& client, BytesView frame);
+  // Returns what to tell a client whose frame was not admitted, if that was an update.
+  static std::optional<wire::ClientMessage> notice_for(BytesView frame);
   using Task = std::function<void()>;
   struct Turn {
     Lane lane;

@@ -18,6 +18,7 @@
 #include "server/replica/epoch/outsider.h"
 #include "server/replica/epoch/quarantine.h"
 #include "server/replica/process_memory.h"
+#include "server/replica/update_intake.h"
 #include "server/replica/upgrade.h"
 #include "server/state/backlog_records.h"
 #include "server/state/backup/snapshot_holder.h"
@@ -76,7 +77,6 @@ class WiredServer final : public Server {
 
   void on_server_message(const FromServer& input);
   void on_client_message(const FromClient& input);
-  void on_update(step::ConnectionId connection, const verify::CheckedUpdate& update);
   void on_query(step::ConnectionId connection, const wire::Query& query);
   void on_status_request(step::ConnectionId connection, const wire::StatusRequest& request);
   void on_timer(step::TimerName timer, UnixMs clock);
@@ -100,6 +100,7 @@ class WiredServer final : public Server {
   state::RecordMaintenance maintenance_;
   state::Execution execution_;
   state::ClientAnswers answers_;
+  UpdateIntake intake_{execution_, answers_, box_};
   state::ForkWatch forks_;
   state::CheckpointStore checkpoints_;
   state::StateTransfer transfer_;
@@ -365,7 +366,8 @@ void WiredServer::on_client_message(const FromClient& input) {
   if (!has_started_ && !needs_no_state(*input.message) && !(is_backup && serves_backup_)) return;
   if (!upgrade_.serves(execution_.rules()) && needs_newest_version(*input.message)) return;
   const Overloaded take{
-      [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
+      [&](const verify::CheckedUpdate& in) { intake_.on_update(connection, in, *ordering_); },
+      [&](const wire::Inquiry& in) { intake_.on_inquiry(connection, in, *ordering_); },
       [&](const wire::Query& in) { on_query(connection, in); },
       [&](const wire::SnapshotRequest& in) {
         if (execution_.has_state()) holder_.on_request(connection, in);
@@ -387,19 +389,6 @@ void WiredServer::on_client_message(const FromClient& input) {
         box_.tell_status(connection, in.request.id(), status());
       }};
   std::visit(take, *input.message);
-}
-
-// A write would end a restore. Its client repeats it, and so waits for the restore.
-void WiredServer::on_update(step::ConnectionId connection, const verify::CheckedUpdate& update) {
-  const site::UpdateKey key{update.client, update.session, update.timestamp};
-  if (answers_.answer_executed(connection, key, update.origin)) return;
-  if (execution_.has_ended()) return;  // Its client sends it again in the next epoch.
-  if (!update.restores && execution_.holds_back(update.encoded)) {
-    return box_.count(state::counters::kHeldBackByRestore);
-  }
-  execution_.prefetcher().expect(update.encoded);
-  const bool is_kept = ordering_->submit(update);
-  if (!is_barrier(update)) answers_.asked(key, is_kept);
 }
 
 void WiredServer::on_query(step::ConnectionId connection, const wire::Query& query) {

@@ -208,6 +208,7 @@ const std::map<int, ordering::Binding> kBinding = {
     {wire::KIND_PACE, ordering::Binding::kByContent},
     {wire::KIND_DETOUR, ordering::Binding::kByContent},
     {wire::KIND_DETOURED, ordering::Binding::kNever},
+    {wire::KIND_LINK_NAMES, ordering::Binding::kNever},
     {wire::KIND_DELIVERY, ordering::Binding::kNever},
     {wire::KIND_TRUSTED_SITE, ordering::Binding::kByContent}};
 

@@ -281,7 +281,11 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
 void ServerHost::on_client_frame(net::ClientConnectionId connection, const Bytes& key,
                                  Bytes frame) {
   auto ticket = from_clients_.admit(key, frame.size());
-  if (!ticket) return telemetry_.reject(counters::kRejectedClientFrame, "too many bytes waiting");
+  if (!ticket) {
+    const auto notice = replica::Admission::notice_for(frame);
+    if (notice) links_->send_client(connection, notice->SerializeAsString(), /*is_droppable=*/true);
+    return telemetry_.reject(counters::kRejectedClientFrame, "too many bytes waiting");
+  }
   const auto lane = replica::Admission::lane_of(key, frame);
   if (is_plain_query(frame)) {
     auto hear = [this, connection, key, ticket, frame = std::move(frame)] {
@@ -316,7 +320,7 @@ void ServerHost::verify_client_frame(net::ClientConnectionId connection, const B
     telemetry_.on_update(opened);
   }
   from_clients_.post(
-      Stage::kStep, {key, !ours.has_update()},
+      Stage::kStep, replica::Admission::lane_of(key, frame),
       [this, connection, ticket = std::move(ticket), message = std::move(*message)]() mutable {
         step(replica::FromClient{connection, std::move(message)});
       });

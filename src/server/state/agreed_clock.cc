@@ -87,6 +87,13 @@ void AgreedClock::report(const Bytes& server, UnixMs clock) {
   setters_ = std::move(fewest);
 }
 
+// The readings may be hours old, and none of them must become the first tick.
+void AgreedClock::start_ticking() {
+  if (std::exchange(ticks_, true)) return;
+  for (auto& [server, reading] : readings_) reading = std::min(reading, now_);
+  has_changed_ = true;
+}
+
 UnixMs AgreedClock::reading_of(const Bytes& server) const {
   const auto found = readings_.find(server);
   return found == readings_.end() ? 0 : found->second;

@@ -35,7 +35,7 @@ class AgreedClock {
   // A report replaces the server's last one, also if that was later, so a clock can be corrected.
   void report(const Bytes& server, UnixMs clock);
   // From now on the servers report every second (docs/protocols/windows.md#the-tick).
-  void start_ticking() { has_changed_ |= !std::exchange(ticks_, true); }
+  void start_ticking();
 
   UnixMs now() const { return now_; }
   bool ticks() const { return ticks_; }

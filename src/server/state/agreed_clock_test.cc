@@ -71,12 +71,15 @@ TEST(AgreedTime, TicksWithNoMoreServersThanItNeeds) {
 }
 
 TEST(AgreedTime, NoStampCountsAsEarlierThanTheFirstTick) {
-  AgreedClock clock = clock_of(1, 1, 1, 1);
+  AgreedClock clock = clock_of(1, 1, 4, 2);
   clock.report("00", 100);
+  clock.report("01", 110);
   clock.start_ticking();
   EXPECT_EQ(clock.earliest_stamp(), 100U);
-  for (const UnixMs time : {5000U, 6000U}) clock.report("00", time);
-  AgreedClock loaded = clock_of(1, 1, 1, 1);
+  for (const UnixMs time : {5000U, 6000U}) {
+    for (const char* server : {"00", "01"}) clock.report(server, time);
+  }
+  AgreedClock loaded = clock_of(1, 1, 4, 2);
   ASSERT_TRUE(loaded.load({{0, clock.collect().at(0).value()}}));
   EXPECT_EQ(loaded.earliest_stamp(), 5000U);
 }

@@ -61,6 +61,8 @@ class Node final : public replica::Server {
   void on_report(ServerIndex from, const verify::Reported& in);
   void on_client_message(step::ConnectionId connection, const verify::ClientInbound& message);
   void on_update(step::ConnectionId connection, const verify::CheckedUpdate& update);
+  void on_inquiry(step::ConnectionId connection, const wire::Inquiry& inquiry);
+  bool refuses(step::ConnectionId connection, const site::UpdateKey& key, BytesView origin);
   void on_query(step::ConnectionId connection, const wire::Query& query);
   void on_question(step::ConnectionId connection, const verify::EpochAsked& asked);
   void on_answer(const replica::Answered& in);
@@ -243,12 +245,14 @@ void Node::on_report(ServerIndex from, const verify::Reported& in) {
 
 void Node::on_client_message(step::ConnectionId connection, const verify::ClientInbound& message) {
   const bool needs_ordering = std::holds_alternative<verify::CheckedUpdate>(message) ||
+                              std::holds_alternative<wire::Inquiry>(message) ||
                               std::holds_alternative<verify::RefreshOrdered>(message) ||
                               std::holds_alternative<verify::DeclaredGone>(message);
   if (!has_started_ && needs_ordering) return;
   if (!upgrade_.serves(table_.rules()) && replica::needs_newest_version(message)) return;
   const Overloaded take{
       [&](const verify::CheckedUpdate& in) { on_update(connection, in); },
+      [&](const wire::Inquiry& in) { on_inquiry(connection, in); },
       [&](const wire::Query& in) { on_query(connection, in); },
       [&](const verify::RefreshOrdered& in) {
         ordering::renew_keys(connection, in, ordering_, box_);
@@ -268,19 +272,32 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
   std::visit(take, message);
 }
 
+bool Node::refuses(step::ConnectionId connection, const site::UpdateKey& key, BytesView origin) {
+  auto refusal = table_.refusal(key, origin);
+  if (!refusal) return false;
+  step::ToClient answer{connection, key.client, {}};
+  *answer.message.mutable_reply() = std::move(*refusal);
+  box_.output().to_clients.push_back(std::move(answer));
+  return true;
+}
+
 void Node::on_update(step::ConnectionId connection, const verify::CheckedUpdate& update) {
   const site::UpdateKey key = ordering::key_of(update);
-  if (auto refusal = table_.refusal(key, update.origin)) {
-    step::ToClient answer{connection, key.client, {}};
-    *answer.message.mutable_reply() = std::move(*refusal);
-    box_.output().to_clients.push_back(std::move(answer));
-  } else if (table_.settled(key)) {  // also after the end of the epoch
+  if (refuses(connection, key, update.origin)) return;
+  if (table_.settled(key)) {  // also after the end of the epoch
     box_.output().settled.push_back(key);
-  } else if (log_check_.has_passed()) {
-    ordering_.submit(update);
-  } else {
+  } else if (!log_check_.has_passed()) {
     log_check_.hold(update);
+  } else if (!ordering_.submit(update)) {
+    replica::tell_full(connection, key, box_);
   }
+}
+
+void Node::on_inquiry(step::ConnectionId connection, const wire::Inquiry& inquiry) {
+  const auto is_answered = [&](const site::UpdateKey& key, std::size_t /*bytes*/) {
+    return refuses(connection, key, inquiry.origin()) || table_.settled(key);
+  };
+  replica::tell_holdings(connection, inquiry, is_answered, ordering_, box_);
 }
 
 // The answer to a probe shows the client that this node is alive, and in which epoch.

@@ -52,6 +52,8 @@ struct SiteDataReceived {
 struct ForwardedUpdates {
   std::vector<CheckedUpdate> updates;
   bool overdue = false;
+  std::optional<wire::Inquiry> inquiry = {};
+  std::optional<wire::Holdings> holdings = {};
 };
 
 struct ShareReceived {
@@ -118,7 +120,8 @@ struct OtherEpoch {};
 // Only the messages that order updates take a detour (docs/protocols/lead.md#detours).
 constexpr bool may_take_detour(wire::Kind kind) {
   return kind == wire::KIND_SITE_DATA || kind == wire::KIND_FORWARD ||
-         kind == wire::KIND_SITE_WORD || kind == wire::KIND_HIERARCHY;
+         kind == wire::KIND_SITE_WORD || kind == wire::KIND_HIERARCHY ||
+         kind == wire::KIND_LINK_NAMES;
 }
 // The sender asks this server to pass a message on to a third site.
 struct DetourAsked {
@@ -128,7 +131,9 @@ struct DetourAsked {
 // A server of a third site has signed this message for this server.
 struct Detoured {
   ServerId origin;
-  std::variant<SiteDataReceived, ForwardedUpdates, SiteWordReceived, HierarchyMessage> message;
+  std::variant<SiteDataReceived, ForwardedUpdates, SiteWordReceived, HierarchyMessage,
+               wire::LinkNames>
+      message;
 };
 
 using Inbound =
@@ -136,7 +141,7 @@ using Inbound =
                  ForwardedUpdates, wire::StateRequest, wire::StateAnswer, RefreshReceived,
                  Accusation, ProposalsShown, Introduced, HierarchyMessage, SiteWordReceived,
                  Delivered, Reported, wire::TrustedSiteMessage, OtherEpoch, wire::PaceMessage,
-                 TimeoutShown, DetourAsked, Detoured>;
+                 TimeoutShown, DetourAsked, Detoured, wire::LinkNames>;
 
 inline Inbound message_of(const Detoured& in) {
   return std::visit([](const auto& message) { return Inbound(message); }, in.message);
@@ -165,8 +170,8 @@ struct EpochAsked {
   Bytes asker;
 };
 
-using ClientInbound =
-    std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered, DeclaredGone,
-                 FoundingAsked, wire::SnapshotRequest, wire::LeadRequest, EpochAsked>;
+using ClientInbound = std::variant<CheckedUpdate, wire::Query, wire::StatusRequest, RefreshOrdered,
+                                   DeclaredGone, FoundingAsked, wire::SnapshotRequest,
+                                   wire::LeadRequest, EpochAsked, wire::Inquiry>;
 
 }  // namespace steward::verify

@@ -181,12 +181,33 @@ Result<Inbound> Verifier::take_updates(const Arrival& in) const {
   if (!forward) return forward.error();
   ForwardedUpdates forwarded;
   forwarded.overdue = forward->overdue();
+  const wire::Holdings& holdings = forward->holdings();
+  const int names =
+      forward->inquiry().updates_size() + holdings.unknown_size() + holdings.full_size();
+  if (std::cmp_greater(names, limits::kMaxNamedUpdates) ||
+      forward->inquiry().ByteSizeLong() + holdings.ByteSizeLong() > limits::kMaxInquiryBytes) {
+    return Error{ErrorCode::kTooLarge, "too many names of updates"};
+  }
+  if (forward->has_inquiry()) forwarded.inquiry = forward->inquiry();
+  if (forward->has_holdings()) forwarded.holdings = forward->holdings();
   for (const Bytes& encoded : forward->updates()) {
     auto update = check_update(encoded, in.work);
     if (!update) return update.error();
     forwarded.updates.push_back(std::move(*update));
   }
   return Inbound(std::move(forwarded));
+}
+
+// Within a site they concern any link to it. Between sites they concern the forwarder's link.
+Result<Inbound> Verifier::take_link_names(const Arrival& in) const {
+  auto body = wire::read<wire::LinkNames>(in.envelope.body(), "names of a link's messages");
+  if (!body) return body.error();
+  const SiteId site = body->has_inquiry() ? body->inquiry().site() : body->report().site();
+  const SiteId forwarders = body->has_inquiry() ? in.from.site : self_.site;
+  const bool fits = in.from.site == self_.site ? site != self_.site && site < config_.sites.size()
+                                               : site == forwarders;
+  if (!fits) return bad_input("names of another link's messages");
+  return Inbound(std::move(*body));
 }
 
 Result<Inbound> Verifier::take_detour(const Arrival& in) const {
@@ -483,6 +504,14 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
     }
     message->mutable_query()->set_client(Bytes(client));
     return verified(std::move(*message->mutable_query()));
+  }
+  if (message->has_inquiry()) {
+    if (frame.size() > limits::kMaxInquiryBytes ||
+        std::cmp_greater(message->inquiry().updates_size(), limits::kMaxNamedUpdates)) {
+      return Error{ErrorCode::kTooLarge, "too many names of updates"};
+    }
+    message->mutable_inquiry()->set_client(Bytes(client));
+    return verified(std::move(*message->mutable_inquiry()));
   }
   if (message->has_status_request()) return verified(message->status_request());
   auto command = take_command(client, *message, work);

@@ -101,6 +101,7 @@ class Verifier {
   Status check_for_whom(ServerId from, bool shared) const;
   Result<Inbound> take_share(const Arrival& in) const;
   Result<Inbound> take_share_request(const Arrival& in) const;
+  Result<Inbound> take_link_names(const Arrival& in) const;
   Result<Inbound> take_pace(const Arrival& in) const;
   Result<Inbound> take_detour(const Arrival& in) const;
   Result<Inbound> take_detoured(const Arrival& in) const;

@@ -140,6 +140,7 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
   using A = wire::AgreementMessage;
   using E = wire::LmEvent;
   using I = wire::Introduction;
+  using L = wire::LinkNames;
   using P = wire::PaceMessage;
   using R = wire::RefreshMessage;
   using S = wire::hierarchy::ServerMessage;
@@ -201,6 +202,10 @@ const std::vector<Verifier::Rule>& Verifier::rules() {
       // The site as one machine.
       {KIND_TIMER_EXPIRED, 0, kComposed, kSite, kNow, kNothing, kLittle, &V::take_timer},
       {KIND_SITE_DATA, 0, kComposed, kAnySite, kNot, kNothing, kSiteData, &V::take_site_data},
+      {KIND_LINK_NAMES, L::kInquiry, kComposed, kAnySite, kNot, kNothing, kLittle,
+       &V::take_link_names},
+      {KIND_LINK_NAMES, L::kReport, kComposed, kAnySite, kNot, kNothing, kLittle,
+       &V::take_link_names},
       {KIND_PROPOSALS, 0, kComposed, kAnySite, kNot, kNothing, kEvidence, &V::take_proposals},
       // Key renewal. Under the Steward protocol, a server sends its peers only complaints.
       {KIND_REFRESH, R::kDeal, kAll, kSite, kNow, kNothing, kDeal, &V::take_refresh},

@@ -126,6 +126,11 @@ class EdgeTable : public VerifierTest {
     say(wire::KIND_TIMER_EXPIRED, timer, true);
     say_renewals();
     say(wire::KIND_SITE_DATA, site_data(1, {acknowledgement()}), false, true);
+    wire::LinkNames names;
+    names.mutable_inquiry()->set_site(1);
+    say(wire::KIND_LINK_NAMES, names, false, true);
+    names.mutable_report()->set_site(1);
+    say(wire::KIND_LINK_NAMES, names);
     wire::Proposals proposals;
     proposals.set_of_site(true);
     proposals.add_shown(wide_proof(2, vote("pre_prepare", digest_)));
@@ -315,6 +320,19 @@ TEST_F(PbftEdge, ADetourLeadsToAServerOfAThirdSite) {
     detour.set_server(to.server);
     const Bytes asked = frame_of({1, 1}, wire::KIND_DETOUR, detour.SerializeAsString(), true, {});
     EXPECT_EQ(refusal({1, 1}, asked) == "accepted", (to == ServerId{2, 3})) << to_string(to);
+  }
+}
+
+TEST_F(PbftEdge, NamesConcernOnlyALinkOfTheirSender) {
+  const auto is_taken = [this](ServerId from, bool is_report, SiteId site) {
+    wire::LinkNames names;
+    is_report ? names.mutable_report()->set_site(site) : names.mutable_inquiry()->set_site(site);
+    return refusal(from, frame(from, wire::KIND_LINK_NAMES, names)) == "accepted";
+  };
+  for (const SiteId site : {0U, 1U, 2U, 99U}) {
+    EXPECT_EQ(is_taken({1, 1}, false, site), site == 1);
+    EXPECT_EQ(is_taken({1, 1}, true, site), site == 0);
+    EXPECT_EQ(is_taken({0, 1}, false, site), site == 1 || site == 2);
   }
 }
 

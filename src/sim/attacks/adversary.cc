@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/probe.h"
+
 namespace steward::sim {
 namespace {
 
@@ -20,6 +22,15 @@ class Face final : public Strategy {
   const std::shared_ptr<const std::set<ServerId>> second_peers_;
   const bool second_;
 };
+
+// Whatever its strategies drop, a Byzantine server mostly claims to hold every update.
+void claim_all(Duration now, wire::Holdings& holdings) {
+  constexpr Duration kTurn = 5s;
+  if (now / kTurn % 3 == 2 || holdings.unknown_size() + holdings.full_size() == 0) return;
+  probe<"Byzantine server claims an update that it lacks">();
+  holdings.clear_unknown();
+  holdings.clear_full();
+}
 
 }  // namespace
 
@@ -52,6 +63,12 @@ std::vector<Parcel> Adversary::send(ServerId self, Duration now, const step::Out
   std::vector<Parcel> parcels;
   for (const ServerId to : outgoing.to) parcels.push_back({to, outgoing});
   if (outgoing.to_self) parcels.push_back({self, outgoing});
+  wire::Forward forward;
+  if (outgoing.kind == wire::KIND_FORWARD && forward.ParseFromString(outgoing.body) &&
+      forward.has_holdings()) {
+    claim_all(now, *forward.mutable_holdings());
+    for (Parcel& parcel : parcels) parcel.message.body = forward.SerializeAsString();
+  }
   Scene here = scene(self, now);
   here.sign = std::move(sign);
   here.is_ally = std::move(is_ally);
@@ -83,6 +100,7 @@ Frame Adversary::receive_from_client(ServerId self, Duration now, const Bytes& c
 std::optional<wire::ClientMessage> Adversary::answer(ServerId self, Duration now,
                                                      wire::ClientMessage answer) {
   const Scene here = scene(self, now);
+  if (answer.has_holdings()) claim_all(now, *answer.mutable_holdings());
   std::optional<wire::ClientMessage> told = std::move(answer);
   for (const StrategyPtr& strategy : strategies_) {
     if (told) told = strategy->answer(here, std::move(*told));

@@ -225,7 +225,7 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
              status.sequence()};
   if (!exemptions::owes_quick_failover(Rules(status.rules())) &&
       (status.local_changing() || status.wide_changing())) {
-    left_under_old_rules_[server] = {status.local_view(), status.wide_view()};
+    views_left_alone_[server] = {status.local_view(), status.wide_view()};
   }
   sites_.server_status(server, status);
   for (const SiteId site : status.fork().sites()) {
@@ -250,8 +250,8 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
 }
 
 bool Checker::is_left_behind(ServerId server, const wire::StatusReply& status) const {
-  const auto left = left_under_old_rules_.find(server);
-  if (left == left_under_old_rules_.end()) return false;
+  const auto left = views_left_alone_.find(server);
+  if (left == views_left_alone_.end()) return false;
   const auto [local, wide] = left->second;
   return (status.local_changing() && status.local_view() == local) ||
          (status.wide_changing() && status.wide_view() == wide);

@@ -191,7 +191,7 @@ class Checker {
   std::map<ServerId, Spoken> backed_up_;                 // as it was then
   std::map<ServerId, std::map<Slot, Bytes>> proposals_;  // whatever became of its disk
   std::set<ServerId> proposed_twice_;
-  std::map<ServerId, std::pair<View, View>> left_under_old_rules_;  // the local and the wide view
+  std::map<ServerId, std::pair<View, View>> views_left_alone_;  // local and wide, under old rules
   std::map<std::tuple<Sequence, View, std::string>, Bytes> words_;  // digests that sites signed
   std::map<std::tuple<Sequence, View, Bytes>, std::set<SiteId>> voters_;  // for a batch there
   std::map<Sequence, std::pair<View, Bytes>> ordered_;                    // since which view

@@ -21,7 +21,6 @@ constexpr Sequence kMostLag = 32;             // batches
 constexpr Duration kSilentSource{1'000'000};  // server/state/transfer/state_fetch.h: twice 500 ms
 constexpr std::int64_t kPhasesOfRenewal = 4;  // Each waits for a server that is away.
 constexpr std::int64_t kLinkBackOff = 32;     // protocol/site/blink/virtual_links.h
-constexpr std::int64_t kClientBackOff = 8;    // client/client.h
 constexpr std::int64_t kCrossings = 3;        // of the wide area, for an update of a remote client
 
 // A time-out that begins with `first` and doubles each time that it runs out, up to `cap`: how long
@@ -61,11 +60,9 @@ Duration steward_bound(const ClusterConfig& config, Duration outage) {
   const Duration t1 = grown(timeouts.view_change, timeouts.view_change_cap, outage);
   const Duration t2 = (faults + 2) * t1 + t1 / 4;
   const Duration t3 = (faults + 3) * t2 + t1 / 4;
-  const Duration client =
-      grown(timeouts.client_retry, kClientBackOff * timeouts.client_retry, outage);
   const Duration catch_up = timeouts.idle_status_interval + faults * kSilentSource;
-  return client + 2 * timeouts.client_retry + (config.site_faults + 2) * t3 + (faults + 1) * t2 +
-         catch_up + faults * timeouts.fair;
+  return 3 * timeouts.client_retry + (config.site_faults + 2) * t3 + (faults + 1) * t2 + catch_up +
+         faults * timeouts.fair;
 }
 
 }  // namespace
@@ -94,9 +91,7 @@ Duration progress_bound(const ClusterConfig& config, Duration outage) {
   }
   const Duration catch_up = timeouts.idle_status_interval + faults * kSilentSource;
   const Duration site = views + catch_up + timeouts.view_change + faults * timeouts.fair;
-  const Duration client =
-      grown(timeouts.client_retry, kClientBackOff * timeouts.client_retry, outage) +
-      recognition(config);
+  const Duration client = timeouts.client_retry + recognition(config);
   if (config.sites.size() == 1) return client + site;
   const Duration crossing =
       (2 * faults + 1) * grown(timeouts.link, kLinkBackOff * timeouts.link, outage);
@@ -320,7 +315,7 @@ std::optional<Duration> demand_progress(World& world, const std::set<ServerId>& 
   };
   std::vector<SiteId> never_excused = sites;
   std::vector<SiteId> behind = sites;
-  const Duration repeat = exemptions::time_to_repeat(world.config(), world.has_light_load());
+  const Duration repeat = world.config().timeouts.client_retry;  // until the next inquiry
   AnswerBound answers(world, demand.allowance + repeat);
   FailoverBound failovers(world, outside);
   Duration longest{0};

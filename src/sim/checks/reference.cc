@@ -139,7 +139,9 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
 bool Reference::misses_service(const wire::Update& update) {
   const bool is_barrier = update.is_barrier() && rules_.has(Feature::kReadBarriers);
   const bool has_window = update.margin_ms() > 0 && rules_.has(Feature::kWriteWindows);
-  ticks_ |= is_barrier || has_window;
+  if ((is_barrier || has_window) && !std::exchange(ticks_, true)) {
+    for (auto& [server, clock] : clocks_) clock = std::min(clock, agreed_);
+  }
   if (is_barrier || !has_window) return is_barrier;
   const bool is_late =
       first_tick_ && agreed_ > std::max(update.stamp_ms(), *first_tick_) + update.margin_ms();

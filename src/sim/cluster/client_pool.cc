@@ -210,7 +210,8 @@ void ClientPool::carry_to_server(std::size_t group, std::size_t process, const B
 void ClientPool::carry_to_client(const Machine& from, const step::ToClient& message) {
   for (const auto& client : bad_clients_) {
     if (message.client != client->public_key()) continue;
-    if (!from.is_corrupt()) client->receive(from.id(), message.message.reply());
+    if (from.is_corrupt() || message.message.has_holdings()) return;
+    client->receive(from.id(), message.message.reply());
     return;
   }
   for (std::size_t group = 0; group < clients_.size(); ++group) {

@@ -254,7 +254,11 @@ void Machine::receive_from_client(step::ConnectionId connection, const Bytes& cl
   }
   const Frame frame =
       adversary_ ? adversary().receive_from_client(self_, env_.events.now(), client, sent) : sent;
-  if (!frame || !reception_->admit(client, frame->size())) return;
+  if (!frame) return;
+  if (!reception_->admit(client, frame->size())) {
+    if (auto notice = replica::Admission::notice_for(*frame)) answer({connection, client, *notice});
+    return;
+  }
   const auto slot = std::make_shared<std::optional<replica::Input>>();
   const auto check = [this, connection, client, frame, slot] {
     verify::Work work;

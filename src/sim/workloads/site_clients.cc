@@ -19,8 +19,7 @@ namespace {
 
 constexpr std::uint64_t kCounters = CounterFloors::kCounters;
 constexpr Duration kPauseAfterFailure{100'000};
-constexpr std::size_t kSmallUpdateBytes = 5 << 10;  // docs/protocols/clients.md#limits
-constexpr Duration kResultIsAwaitedFor = 50s;       // It is a minute, less the lag of agreed time.
+constexpr Duration kResultIsAwaitedFor = 50s;  // It is a minute, less the lag of agreed time.
 constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
 
 void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
@@ -244,10 +243,8 @@ std::vector<Duration> SiteClients::longest_waits() const {
 Duration SiteClients::waited(const User& user) const {
   const Duration wait = env_.events.now() - std::max(user.asked, watched_since_);
   const Duration allowed = fairness_allowance(env_.config);
-  Duration pause =
-      exemptions::time_to_repeat(env_.config, user.payload.size() <= kSmallUpdateBytes);
-  // Only a request from the time of the faults can have backed off beyond its client's estimate.
-  if (user.asked >= watched_since_) pause = std::min(pause, user.extra_delay);
+  // A request from the time of the faults may have to wait for its client's next inquiry.
+  const Duration pause = user.asked < watched_since_ ? env_.config.timeouts.client_retry : 0s;
   return wait <= allowed + pause ? std::min(wait, allowed) : wait;
 }
 
@@ -275,7 +272,6 @@ void SiteClients::ask(std::size_t index) {
     user.payload = wire::pack_of({user.payload, between, user.payload});
   }
   client::Client& client = process_at(index);
-  user.extra_delay = client.extra_delay();
   client::Output output;
   if (user.reading && workload_.reads_linearizably) {
     user.floors = env_.checker.counter_floors();
@@ -545,7 +541,7 @@ void SiteClients::check_linearizable(const User& user, const kv::Response& respo
 
 void SiteClients::send(std::size_t process, const client::Send& send) {
   const auto frame = std::make_shared<const Bytes>(send.message.SerializeAsString());
-  if (workload_.is_spread && send.message.has_update() && send.to.size() == 1) {
+  if (workload_.is_spread && send.is_first_copy) {
     return carry_(process, watch_->chain().current().member(beside(process)).key, frame);
   }
   std::vector<Bytes> to;

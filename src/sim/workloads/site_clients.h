@@ -152,7 +152,6 @@ class SiteClients {
     bool waiting = false;
     Duration asked{0};
     UnixMs agreed_when_asked = 0;
-    Duration extra_delay{0};  // of its client when it asked
     Duration longest{0};
     Sequence seen = 0;
     CounterFloors floors;       // when it began to read

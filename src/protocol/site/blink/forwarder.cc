@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t kInitialWindowBytes = 1 << 20;
 constexpr std::size_t kMinWindowBytes = 64 << 10;
+// A new pair sends so much without asking, which keeps a round trip out of most failovers.
+constexpr std::size_t kMostUnaskedBytes = 16 << 10;
 constexpr std::size_t kBytesIfRateIsUnknown = 8 << 20;
 constexpr std::size_t kMaxDataBytes = 1 << 20;  // leaves in one SiteData
 constexpr Duration kAckRepeat = 100ms;
@@ -42,9 +44,9 @@ void Forwarder::pump(SiteId site, const LogicalMachine& machine, const Threshold
   state.failing = link.failures() > kUsualFailures;
   follow_acknowledgements(link, state);
   follow_queue(site, link, state);
-  if (follow_virtual_link(site, link, state)) {
+  if (follow_virtual_link(site, link, state, actions)) {
     if (!state.paused) {
-      send_messages(site, machine, signing, state, actions);
+      if (!state.awaits_report) send_messages(site, machine, signing, state, actions);
     } else if (!link.unacknowledged().empty()) {
       probe<"messages wait until a restarted site is confirmed">();
     }
@@ -62,22 +64,15 @@ Duration Forwarder::extra_delay() const {
   return config_.timeouts.retransmit * (periods.at(config_.quorums().one_correct() - 1) - 1);
 }
 
-bool Forwarder::is_overdue(SiteId site) const {
-  const auto state = outgoing_.find(site);
-  return state != outgoing_.end() && state->second.timer && state->second.backoff.waited() > 0;
-}
-
 // A late acknowledgement does not widen the window while the forwarder repeats messages, because it
 // probably answers the first copies.
 void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) const {
   if (link.acknowledged() <= state.acknowledged) return;
   const bool late = state.backoff.waited() > 0 && state.backoff.delay().slow();
-  // The rest may have been lost with the oldest messages, and must not wait longer for its repeat.
-  const bool is_in_doubt =
-      link.acknowledged() < state.doubted_up_to && state.doubted_up_to <= state.sent_up_to;
-  is_in_doubt ? state.backoff.restart() : state.backoff.answered();
+  state.backoff.answered();
   state.acknowledged = link.acknowledged();
   state.sent_up_to = std::max(state.sent_up_to, state.acknowledged);
+  if (state.acknowledged >= state.repeats_up_to) state.awaits_report = false;
   if (late && state.sent_up_to < state.repeats_up_to) return;
   state.window_bytes = std::min(2 * state.window_bytes, wire::link_window_bytes(config_));
 }
@@ -98,7 +93,8 @@ void Forwarder::follow_queue(SiteId site, const Link& link, Outgoing& state) con
 }
 
 // Returns false if another server is the forwarder.
-bool Forwarder::follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const {
+bool Forwarder::follow_virtual_link(SiteId site, const Link& link, Outgoing& state,
+                                    ForwarderActions& actions) const {
   const bool was_active =
       std::exchange(state.active, current(site, link).forwarder == self_.server);
   if (!state.active || (was_active && state.replaced == link.replaced())) return state.active;
@@ -107,11 +103,43 @@ bool Forwarder::follow_virtual_link(SiteId site, const Link& link, Outgoing& sta
   state.replaced = link.replaced();
   state.sent_up_to = link.acknowledged();
   state.repeats_up_to = link.next_out() - 1;
-  state.doubted_up_to = 0;
+  state.outdated_inquiries = state.inquiries;
   state.window_bytes = slow ? kMinWindowBytes : kInitialWindowBytes;
   state.ack_sent = 0;
   state.backoff.repeated();
+  // Nobody has sent anything before the link's first pair.
+  const bool follows_another = link.acknowledged() > 0 || link.replaced() != Replaced();
+  state.awaits_report = follows_another && link.queued_bytes() > kMostUnaskedBytes;
+  if (state.awaits_report) inquire(site, link, state, actions);
   return true;
+}
+
+void Forwarder::inquire(SiteId site, const Link& link, Outgoing& state,
+                        ForwarderActions& actions) const {
+  wire::LinkInquiry inquiry;
+  inquiry.set_site(self_.site);
+  inquiry.set_id(++state.inquiries);
+  inquiry.set_last(state.sent_up_to);
+  inquiry.set_acknowledged(link.acknowledged());
+  actions.inquiries.emplace_back(ServerId{site, current(site, link).peer}, std::move(inquiry));
+}
+
+// A peer that lies gains nothing that it could not have by dropping the messages, apart from one
+// small window of copies for each inquiry.
+void Forwarder::on_report(ServerId from, const wire::LinkReport& report, const Link& link) {
+  Outgoing& state = outgoing_[from.site];
+  const bool is_current = state.active && from.server == current(from.site, link).peer &&
+                          report.id() > state.outdated_inquiries && report.id() <= state.inquiries;
+  if (!is_current) return;
+  const std::uint64_t arrived =
+      std::clamp(report.next(), link.acknowledged() + 1, link.next_out()) - 1;
+  if (std::exchange(state.awaits_report, false)) {
+    if (arrived > state.sent_up_to) probe<"new pair leaves out what has arrived">();
+    state.sent_up_to = arrived;
+  } else if (arrived < std::min(report.last(), state.sent_up_to)) {
+    probe<"forwarder goes back to a reported gap">();
+    go_back(arrived, state);
+  }
 }
 
 void Forwarder::send_messages(SiteId site, const LogicalMachine& machine,
@@ -213,19 +241,20 @@ void Forwarder::repeat_ack(ServerId to, const LogicalMachine& machine, const Thr
   actions.sends.push_back({to, alone(*ack, *signature)});
 }
 
-void Forwarder::go_back(const Link& link, Outgoing& state) {
+void Forwarder::go_back(std::uint64_t arrived, Outgoing& state) {
   state.repeats_up_to = std::max(state.repeats_up_to, state.sent_up_to);
-  state.sent_up_to = link.acknowledged();
+  state.sent_up_to = arrived;
+  state.outdated_inquiries = state.inquiries;
   state.window_bytes = kMinWindowBytes;
 }
 
 void Forwarder::on_new_route(SiteId site, const Link& link) {
   Outgoing& state = outgoing_[site];
   state.ack_sent = 0;
+  state.awaits_report = false;
   if (!state.active || state.sent_up_to <= link.acknowledged()) return;
   probe<"forwarder repeats its messages when a detour opens">();
-  go_back(link, state);
-  state.doubted_up_to = 0;
+  go_back(link.acknowledged(), state);
   state.backoff.repeated();
 }
 
@@ -234,23 +263,17 @@ void Forwarder::on_retransmit_timer(SiteId site, const LogicalMachine& machine,
   Outgoing& state = outgoing_[site];
   if (!std::exchange(state.timer, false)) return;
   const Link& link = machine.links().at(site);
-  // The first timeout repeats only the oldest messages. The others may merely be in a queue, and
-  // their copies would cause the next timeout on a link that is almost full.
-  std::uint64_t resumes_after = 0;
-  if (state.backoff.tick()) {
-    if (link.acknowledged() >= state.doubted_up_to) resumes_after = state.sent_up_to;
-    go_back(link, state);
-  }
+  const bool is_due = state.backoff.tick();
   pump(site, machine, signing, actions);
-  if (state.sent_up_to < resumes_after) state.sent_up_to = state.doubted_up_to = resumes_after;
+  if (is_due && state.active && state.timer && !state.paused) inquire(site, link, state, actions);
 }
 
 // The timer runs while a message is not acknowledged, and any progress restarts it. The forwarder
 // does not count the time in which it waits for a signature.
 void Forwarder::set_timer(SiteId site, const Link& link, Outgoing& state,
                           ForwarderActions& actions) {
-  const bool waiting =
-      state.active ? state.sent_up_to > link.acknowledged() : !link.unacknowledged().empty();
+  const bool waiting = state.active && !state.awaits_report ? state.sent_up_to > link.acknowledged()
+                                                            : !link.unacknowledged().empty();
   if (!waiting) {
     if (std::exchange(state.timer, false))
       actions.retransmit_timers.push_back({site, std::nullopt});

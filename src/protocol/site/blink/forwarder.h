@@ -1,10 +1,10 @@
-// The physical side of BLink at one server: where this server is the forwarder of a link's current
-// virtual link, it sends the site's signed outputs to the peer, and again until they are
-// acknowledged (SPEC 2.4). Holds no promises: everything it sends is replicated and signed.
+// The physical side of BLink at one server. Where this server is the forwarder of a link's current
+// virtual link, it sends the site's signed outputs to the peer. It holds no promises, because
+// everything that it sends is replicated and signed.
 //
-// It uses go-back-N over a window of bytes. The retransmission timeout follows the observed delay
-// of acknowledgements. Every server measures that delay, so that a new forwarder knows it too
-// (docs/protocols/clients.md#slow-servers). Not thread-safe.
+// It uses go-back-N over a window of bytes. A timeout only asks the peer what has arrived, and the
+// forwarder goes back if the peer reports a gap (docs/protocols/repeats.md#links). Every server
+// measures the delay of acknowledgements, so that a new forwarder knows it too. Not thread-safe.
 #pragma once
 
 #include <map>
@@ -32,6 +32,7 @@ struct ForwarderActions {
     std::optional<Duration> after;  // nullopt: cancel
   };
   std::vector<Send> sends;
+  std::vector<std::pair<ServerId, wire::LinkInquiry>> inquiries;  // They leave after the sends.
   std::vector<BatchNumber> wanted;                        // signatures that this server now needs
   std::vector<Timer> retransmit_timers;                   // answered by on_retransmit_timer
   std::vector<std::pair<ServerId, Duration>> ack_timers;  // answered by on_ack_timer
@@ -65,6 +66,9 @@ class Forwarder {
   // repeats them, and the last acknowledgement.
   void on_new_route(SiteId site, const Link& link);
 
+  // `pump` must follow.
+  void on_report(ServerId from, const wire::LinkReport& report, const Link& link);
+
   void on_retransmit_timer(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
                            ForwarderActions& actions);
   void on_ack_timer(ServerId to) { ack_repeated_.erase(to); }
@@ -75,8 +79,6 @@ class Forwarder {
   // acknowledgements. It leaves out links whose site seems to be down, and as many others as may
   // lead to Byzantine sites.
   Duration extra_delay() const;
-  // Whether this link has waited a whole `retransmit` period for an acknowledgement.
-  bool is_overdue(SiteId site) const;
   // Whether the link has carried half a timeout's worth of a long queue since the last call, and
   // has not been empty since then. The machine's timer demands the whole queue, which no pair could
   // deliver in time.
@@ -101,17 +103,21 @@ class Forwarder {
     Replaced replaced;
     std::uint64_t sent_up_to = 0;
     std::uint64_t repeats_up_to = 0;  // the receiver may still have these in its queues
-    std::uint64_t doubted_up_to = 0;  // These were in flight when a timeout came.
+    std::uint64_t inquiries = 0;
+    std::uint64_t outdated_inquiries = 0;  // The answers to these do not know of the last repeat.
+    bool awaits_report = false;            // It has taken over, and does not know where to begin.
     std::size_t window_bytes = 0;
     BatchNumber ack_sent = 0;     // signing batch of the last acknowledgement sent
     BatchNumber ack_awaited = 0;  // and of the last one that lacked its signature
     std::optional<OutMessage> kept_ack;
   };
 
-  static void go_back(const Link& link, Outgoing& state);
+  static void go_back(std::uint64_t arrived, Outgoing& state);
+  void inquire(SiteId site, const Link& link, Outgoing& state, ForwarderActions& actions) const;
   void follow_acknowledgements(const Link& link, Outgoing& state) const;
   void follow_queue(SiteId site, const Link& link, Outgoing& state) const;
-  bool follow_virtual_link(SiteId site, const Link& link, Outgoing& state) const;
+  bool follow_virtual_link(SiteId site, const Link& link, Outgoing& state,
+                           ForwarderActions& actions) const;
   void send_messages(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,
                      Outgoing& state, ForwarderActions& actions);
   void send_ack(SiteId site, const LogicalMachine& machine, const ThresholdSign& signing,

@@ -89,6 +89,16 @@ class Sending {
     forwarder.on_retransmit_timer(site, machine, signing, actions);
     return actions;
   }
+  // The peer answers the inquiry among these actions.
+  ForwarderActions report(const ForwarderActions& asked, std::uint64_t next) {
+    const auto& [peer, inquiry] = asked.inquiries.at(0);
+    wire::LinkReport report;
+    report.set_id(inquiry.id());
+    report.set_last(inquiry.last());
+    report.set_next(next);
+    forwarder.on_report(peer, report, machine.links().at(1));
+    return pump();
+  }
   ForwarderActions repeat_ack(ServerId to = {1, 2}) {
     ForwarderActions actions;
     forwarder.repeat_ack(to, machine, signing, actions);
@@ -196,7 +206,7 @@ TEST(Forwarder, StaysWithinTheWindowOfBytesWhichProgressWidens) {
   EXPECT_EQ(sequences(site.pump()), (Sequences{3, 4, 5, 6}));  // of 2 MiB
 }
 
-TEST(Forwarder, GoesBackAfterASilentTimeOutWithASmallWindowAndMorePatience) {
+TEST(Forwarder, ATimeoutOnlyAsksWhatHasArrived) {
   Sending site(0);
   for (int i = 0; i < 4; ++i) site.propose(40'000);
   const ForwarderActions first = site.pump();
@@ -204,25 +214,45 @@ TEST(Forwarder, GoesBackAfterASilentTimeOutWithASmallWindowAndMorePatience) {
   ASSERT_EQ(first.retransmit_timers.size(), 1U);
   EXPECT_EQ(first.retransmit_timers[0].after, site.config.timeouts.retransmit);
   for (const int periods : {1, 2, 4, 8, 16, 16}) {
-    for (int i = 1; i < periods; ++i) EXPECT_TRUE(site.time_passes().sends.empty());
-    EXPECT_EQ(sequences(site.time_passes()), Sequences{1});  // of 64 KiB
+    for (int i = 1; i < periods; ++i) EXPECT_TRUE(site.time_passes().inquiries.empty());
+    const ForwarderActions asked = site.time_passes();
+    EXPECT_TRUE(asked.sends.empty());
+    EXPECT_EQ(asked.inquiries.at(0).second.last(), 4U);
+    EXPECT_TRUE(site.report(asked, 5).sends.empty());
   }
-  site.acknowledge(1);
-  EXPECT_EQ(sequences(site.pump()), (Sequences{2, 3, 4}));
 }
 
-TEST(Forwarder, RepeatsOnlyTheOldestMessageAfterASingleTimeout) {
+TEST(Forwarder, GoesBackToAReportedGapOnceAndWithASmallWindow) {
   Sending site(0);
-  for (int i = 0; i < 4; ++i) site.propose(40'000);
+  for (int i = 0; i < 4; ++i) site.propose(20'000);
   site.pump();
-  EXPECT_EQ(sequences(site.time_passes()), Sequences{1});
-  site.acknowledge(1);
-  EXPECT_TRUE(site.pump().sends.empty());
-  Sequences repeated;
-  for (int i = 0; i < 4 && repeated.empty(); ++i) repeated = sequences(site.time_passes());
-  EXPECT_EQ(repeated, Sequences{2});
-  site.acknowledge(2);
-  EXPECT_FALSE(site.pump().sends.empty());
+  const ForwarderActions asked = site.time_passes();
+  site.time_passes();
+  const ForwarderActions asked_again = site.time_passes();
+  EXPECT_EQ(sequences(site.report(asked, 2)), (Sequences{2, 3}));  // of 64 KiB, with the first
+  EXPECT_TRUE(site.report(asked, 1).sends.empty());
+  EXPECT_TRUE(site.report(asked_again, 2).sends.empty()) << "It has left before the copies.";
+  site.acknowledge(3);
+  EXPECT_EQ(sequences(site.pump()), Sequences{4});
+}
+
+TEST(Forwarder, WhatHasFollowedTheInquiryIsNoGap) {
+  Sending site(0);
+  site.propose();
+  site.pump();
+  const ForwarderActions asked = site.time_passes();
+  site.propose();
+  site.pump();
+  EXPECT_TRUE(site.report(asked, 2).sends.empty());
+}
+
+TEST(Forwarder, OnlyThePeerCanReportAGap) {
+  Sending site(0);
+  site.propose();
+  site.pump();
+  ForwarderActions asked = site.time_passes();
+  ++asked.inquiries.at(0).first.server;
+  EXPECT_TRUE(site.report(asked, 1).sends.empty());
 }
 
 TEST(Forwarder, KeepsNoMoreInFlightThanFillsTheLink) {
@@ -233,13 +263,13 @@ TEST(Forwarder, KeepsNoMoreInFlightThanFillsTheLink) {
   EXPECT_EQ(sequences(site.pump()), (Sequences{1, 2, 3, 4}));
 }
 
-TEST(Forwarder, RepeatsNothingWhileAcknowledgementsTakeAsLongAsBefore) {
+TEST(Forwarder, AsksNothingWhileAcknowledgementsTakeAsLongAsBefore) {
   Sending site(0);
   for (std::uint64_t sequence = 1; sequence <= 4; ++sequence) {
     site.propose();
     site.pump();
     std::size_t repeats = 0;
-    for (int i = 0; i < 3; ++i) repeats += site.time_passes().sends.size();
+    for (int i = 0; i < 3; ++i) repeats += site.time_passes().inquiries.size();
     EXPECT_EQ(repeats, sequence == 1 ? 2U : 0U);
     site.acknowledge(sequence);
     site.pump();
@@ -270,12 +300,23 @@ TEST(Forwarder, TakesOverASlowLinkWithASmallWindow) {
   site.acknowledge(1);
   site.pump();
   site.time_out(kLinkTimer | 1);
-  EXPECT_EQ(sequences(site.pump()), Sequences{2});
+  EXPECT_EQ(sequences(site.report(site.pump(), 2)), Sequences{2});
   site.time_passes();
   site.acknowledge(2);  // late again, so it may answer the first copy
   EXPECT_EQ(sequences(site.pump()), Sequences{3});
   site.acknowledge(3);
   EXPECT_EQ(sequences(site.pump()), (Sequences{4, 5}));
+}
+
+TEST(Forwarder, ANewPairWithALongQueueFirstAsksWhatHasArrived) {
+  Sending site(virtual_link(4, 4, 1).forwarder);
+  for (int i = 0; i < 5; ++i) site.propose(40'000);
+  site.pump();
+  site.time_out(kLinkTimer | 1);
+  const ForwarderActions lost = site.pump();
+  EXPECT_TRUE(lost.sends.empty());
+  EXPECT_EQ(lost.inquiries.size(), 1U);
+  EXPECT_EQ(sequences(site.report(site.time_passes(), 4)), (Sequences{4, 5}));
 }
 
 TEST(Forwarder, TheTimerStopsWhenAllIsAcknowledgedAndOneOfThePastIsIgnored) {
@@ -290,7 +331,7 @@ TEST(Forwarder, TheTimerStopsWhenAllIsAcknowledgedAndOneOfThePastIsIgnored) {
   EXPECT_TRUE(site.time_passes().sends.empty());
 }
 
-TEST(Forwarder, AChangeOfTheVirtualLinkResendsEverythingUnacknowledged) {
+TEST(Forwarder, ANewPairSendsAShortQueueWithoutAsking) {
   const VirtualLink second = virtual_link(4, 4, 1);
   Sending old_one(virtual_link(4, 4, 0).forwarder);
   Sending new_one(second.forwarder);

@@ -35,7 +35,7 @@ EmptyBatches::Position position_of(const agreement::Progress& now, const EpochCo
   return {voting, {epoch.self.site, now.leader}, now.committed};
 }
 
-bool may_vote_for(site::LmTimerId timer, const SiteRecovery& recovery, const SiteSender& sender) {
+bool may_vote_for(site::LmTimerId timer, const SiteRecovery& recovery, SiteSender& sender) {
   if (timer == site::kSilentSitesTimer) return recovery.may_give_up_on_sites();
   return !waits_for_links(timer, sender);
 }
@@ -78,10 +78,11 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
       spare_(epoch.cluster, machine_, queue_, box),
       brake_(window_, box, fastest_link_bytes_per_s(epoch.cluster, epoch.self.site)),
       proposer_(epoch, queue_, window_, flow_, shared_.spacing, spare_, box),
-      monitor_(epoch, queue_, transit_, box),
+      shown_(queue_, box),
+      monitor_(epoch, queue_, transit_, shown_, box),
       local_proposals_(false, epoch.site().servers.size(), evidence_, box),
       wide_proposals_(true, epoch.cluster.sites.size(), evidence_, box),
-      leader_pace_(epoch, queue_, shared_, box),
+      leader_pace_(epoch, queue_, shared_, shown_, box),
       arrivals_(machine_, shared_.beats, box),
       link_pace_(epoch, machine_, shared_, votes_, box),
       leader_site_pace_(epoch, machine_, state.order, shared_, router_, box) {
@@ -128,16 +129,15 @@ bool ComposedOrdering::submit(const verify::CheckedUpdate& update) {
       router_.where(key_of(update)) == UpdateRouter::Place::kForwarded) {
     router_.declare_late(update, leader);
   }
-  return router_.where(key_of(update)) != UpdateRouter::Place::kNowhere;
+  return holds(key_of(update));
 }
 
 void ComposedOrdering::on_message(ServerId from, const verify::Inbound& message) {
   const Overloaded take{[&](const verify::LocalAgreement& in) { on_agreement(from, in); },
                         [&](const verify::SiteDataReceived& in) { on_site_data(from, in); },
                         [&](const verify::Introduced& in) { on_introduction(from, in); },
-                        [&](const verify::ForwardedUpdates& in) {
-                          router_.on_forwarded(from, in, agreement_.progress().leader);
-                        },
+                        [&](const verify::ForwardedUpdates& in) { on_forwarded(from, in); },
+                        [&](const wire::LinkNames& in) { on_link_names(from, in); },
                         [&](const verify::ExpiredTimer& in) { on_vote(from, in); },
                         [&](const verify::TimeoutShown& in) {
                           for (const auto& [voter, vote] : in.votes)
@@ -153,6 +153,21 @@ void ComposedOrdering::on_message(ServerId from, const verify::Inbound& message)
                         },
                         [&](const auto& /*other*/) { box_.count(counters::kOtherComposition); }};
   std::visit(take, message);
+}
+
+void ComposedOrdering::on_forwarded(ServerId from, const verify::ForwardedUpdates& in) {
+  if (in.holdings && from.site == epoch_.self.site) return shown_.on_holdings(from, *in.holdings);
+  router_.on_forwarded(from, in, agreement_.progress().leader);
+}
+
+void ComposedOrdering::on_link_names(ServerId from, const wire::LinkNames& in) {
+  const bool is_near = from.site == epoch_.self.site;
+  if (in.has_report()) {
+    return is_near ? shown_.on_report(from, in.report()) : sender_.on_report(from, in.report());
+  }
+  const std::uint64_t next_in = machine_.links().at(in.inquiry().site()).next_in();
+  shown_.on_inquiry(from, in.inquiry(), next_in);
+  if (!is_near && in.inquiry().acknowledged() < next_in - 1) sender_.repeat_ack(from);
 }
 
 void ComposedOrdering::on_vote(ServerId from, const verify::ExpiredTimer& in) {
@@ -296,6 +311,7 @@ void ComposedOrdering::on_timer(step::TimerName timer) {
 // The queue is cleaned first, so that the leader is not blamed for what need not be ordered.
 void ComposedOrdering::on_watch_timer() {
   router_.forget_settled();
+  shown_.forget_ordered();
   renewal_.forget_useless();
   early_votes_.on_waited(monitor_.tick());
   flow_.on_waited(monitor_.tick());

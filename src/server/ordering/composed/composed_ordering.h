@@ -54,6 +54,12 @@ class ComposedOrdering final : public Ordering {
   void finish_step() override;
   void seal_output() override;
 
+  bool holds(const site::UpdateKey& key) const override {
+    return router_.where(key) != UpdateRouter::Place::kNowhere;
+  }
+  bool has_room(const Bytes& client, std::size_t bytes) const override {
+    return router_.has_room(client, bytes);
+  }
   bool voting() const override { return gate_.voting(); }
   bool may_read() const override { return recovery_.may_read(); }
   std::optional<Sequence> read_horizon() const override;
@@ -76,6 +82,8 @@ class ComposedOrdering final : public Ordering {
  private:
   void on_agreement(ServerId from, const verify::LocalAgreement& in);
   void on_site_data(ServerId from, const verify::SiteDataReceived& in);
+  void on_link_names(ServerId from, const wire::LinkNames& in);
+  void on_forwarded(ServerId from, const verify::ForwardedUpdates& in);
   void on_message(ServerId from, const verify::Inbound& message);
   void on_introduction(ServerId from, const verify::Introduced& in);
   void on_pace_message(ServerId from, const wire::PaceMessage& in);
@@ -127,6 +135,7 @@ class ComposedOrdering final : public Ordering {
   SpareEvents spare_;
   Brake brake_;
   Proposer proposer_;
+  ShownEvents shown_;
   LeaderMonitor monitor_;
   ProposalWatch local_proposals_;
   ProposalWatch wide_proposals_;

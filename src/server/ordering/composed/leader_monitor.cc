@@ -3,30 +3,18 @@
 #include <utility>
 
 #include "common/check.h"
-#include "common/probe.h"
 #include "server/ordering/composed/spare_events.h"
 #include "server/ordering/counters.h"
-#include "server/ordering/updates.h"
 #include "wire/limits.h"
 
 namespace steward::ordering {
 
-void show_events(const site::EventQueue::Waiting& waiting, const std::vector<ServerId>& to,
-                 bool overdue, step::Outbox& box) {
-  for (const auto& data : waiting.spare_before) box.send(to, wire::KIND_SITE_DATA, *data);
-  if (waiting.data) box.send(to, wire::KIND_SITE_DATA, *waiting.data);
-  send_updates(to, waiting.updates, box, overdue);
-  if (wire::LmEvent event; !waiting.renewal.empty() && event.ParseFromString(waiting.renewal)) {
-    probe<"renewal message passed on">();
-    box.send(to, wire::KIND_RENEWAL_EVENT, event);
-  }
-}
-
 LeaderMonitor::LeaderMonitor(const EpochConfig& epoch, const site::EventQueue& queue,
-                             const Transit& transit, step::Outbox& box)
+                             const Transit& transit, ShownEvents& shown, step::Outbox& box)
     : epoch_(epoch),
       queue_(queue),
       transit_(transit),
+      shown_(shown),
       box_(box),
       timer_(step::TimerClass::kWatch, box) {}
 
@@ -85,14 +73,14 @@ void LeaderMonitor::on_new_view(ServerIndex leader) {
   watched_.clear();
   if (leader == epoch_.self.server) return;
   for (const site::EventQueue::Waiting& one : queue_.waiting(limits::kMaxForwardUpdates)) {
-    show_events(one, {box_.in_site(leader)}, false, box_);
+    shown_.show(one, {box_.in_site(leader)}, false);
   }
 }
 
 void LeaderMonitor::share_with_site(const std::set<std::uint64_t>& stamps) {
   if (stamps.empty()) return;
   for (const site::EventQueue::Waiting& one : queue_.waiting(site::EventQueue::kOldest)) {
-    if (stamps.contains(one.stamp)) show_events(one, box_.others(), true, box_);
+    if (stamps.contains(one.stamp)) shown_.show(one, box_.others(), true);
   }
 }
 

@@ -10,21 +10,18 @@
 
 #include "protocol/agreement/core.h"
 #include "protocol/site/event_queue.h"
+#include "server/ordering/composed/shown_events.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/transit.h"
 #include "server/step/timer.h"
 
 namespace steward::ordering {
 
-// Sends these servers the events of one queue. With `overdue`, the leader orders its updates first.
-void show_events(const site::EventQueue::Waiting& waiting, const std::vector<ServerId>& to,
-                 bool overdue, step::Outbox& box);
-
 class LeaderMonitor {
  public:
   // All references outlive this object.
   LeaderMonitor(const EpochConfig& epoch, const site::EventQueue& queue, const Transit& transit,
-                step::Outbox& box);
+                ShownEvents& shown, step::Outbox& box);
 
   // The period of the timer. It is short, because a server that is told of waiting work suspects
   // the leader that much later than one that knew of it from the beginning.
@@ -54,6 +51,7 @@ class LeaderMonitor {
   const EpochConfig& epoch_;
   const site::EventQueue& queue_;
   const Transit& transit_;
+  ShownEvents& shown_;
   step::Outbox& box_;
   step::Timer timer_;
   std::map<std::uint64_t, Watched> watched_;  // by the stamps of the queues

@@ -30,7 +30,8 @@ class LeaderMonitorTest : public ComposedPartTest {
   std::int64_t fair_ticks() const { return epoch_.cluster.timeouts.fair / monitor_.tick(); }
 
   agreement::Progress now_;
-  LeaderMonitor monitor_{epoch_, queue_, transit_, box_};
+  ShownEvents shown_events_{queue_, box_};
+  LeaderMonitor monitor_{epoch_, queue_, transit_, shown_events_, box_};
 };
 
 TEST_F(LeaderMonitorTest, TellsTheSiteAtOnceIfNothingIsOrdered) {

@@ -7,10 +7,8 @@
 #include <vector>
 
 #include "common/probe.h"
-#include "server/ordering/composed/leader_monitor.h"
 #include "server/ordering/composed/proposer.h"
 #include "server/ordering/counters.h"
-#include "server/ordering/updates.h"
 #include "wire/bulk.h"
 
 namespace steward::ordering {
@@ -77,10 +75,11 @@ bool has_spare_votes(const WaitingQueue& queue) { return queue.is_spare && is_li
 }  // namespace
 
 LeaderPace::LeaderPace(const EpochConfig& epoch, site::EventQueue& queue, SharedParts& shared,
-                       step::Outbox& box)
+                       ShownEvents& shown, step::Outbox& box)
     : epoch_(epoch),
       queue_(queue),
       shared_(shared),
+      shown_(shown),
       box_(box),
       timer_(step::TimerClass::kLeaderPace, box),
       overtaking_(local_batch_items(epoch.cluster), epoch.cluster.ordering.max_batch_bytes / 2,
@@ -346,7 +345,7 @@ void LeaderPace::show_large(WaitingQueue queue, Head& head, ServerIndex leader) 
   if (!queue.client.empty()) {
     queue.updates = queue_.updates_until(queue.client, Duration::max(), site::EventQueue::kOldest);
   }
-  show_events(queue, {box_.in_site(leader)}, true, box_);
+  shown_.show(queue, {box_.in_site(leader)}, true);
 }
 
 // All followers together show no more than one batch, apart from spare votes, which are small.
@@ -358,7 +357,7 @@ void LeaderPace::show() {
     const auto planned = to_show_.find(queue.stamp);
     if (planned == to_show_.end()) continue;
     std::erase_if(queue.updates, is_large_update);
-    show_events(queue, box_.others(), true, box_);
+    shown_.show(queue, box_.others(), true);
     show_timeout(queue, box_);
     if (planned->second || has_spare_votes(queue)) show_later_events(queue, share);
   }
@@ -370,13 +369,13 @@ void LeaderPace::show_later_events(const WaitingQueue& queue, std::size_t share)
   if (!queue.client.empty()) {
     std::vector<Bytes> updates = queue_.updates_until(queue.client, until, share);
     std::erase_if(updates, is_large_update);
-    if (updates.size() > queue.updates.size()) send_updates(box_.others(), updates, box_);
+    if (updates.size() > queue.updates.size()) shown_.show_updates(updates, box_.others());
   } else if (queue.data) {
     // The leader postpones spare votes when it is shown them, so they have to share one wait.
     const std::size_t most =
         has_spare_votes(queue) ? epoch_.cluster.ordering.link_window / 4 : share;
     for (const auto& data : queue_.data_until(queue.data->site(), until, most)) {
-      if (data != queue.data) box_.send(box_.others(), wire::KIND_SITE_DATA, *data);
+      if (data != queue.data) shown_.show_data(*data, box_.others());
     }
   }
 }

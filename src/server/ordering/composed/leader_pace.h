@@ -10,6 +10,7 @@
 #include "protocol/agreement/core.h"
 #include "protocol/site/event_queue.h"
 #include "protocol/site/machine_outputs.h"
+#include "server/ordering/composed/shown_events.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/pace/debt.h"
 #include "server/ordering/pace/overtaking.h"
@@ -32,7 +33,7 @@ class LeaderPace {
 
   // All references outlive this object.
   LeaderPace(const EpochConfig& epoch, site::EventQueue& queue, SharedParts& shared,
-             step::Outbox& box);
+             ShownEvents& shown, step::Outbox& box);
 
   // The machine has executed a batch with these outputs.
   void on_ordered(const site::LmOutputs& outputs, const Position& now);
@@ -94,6 +95,7 @@ class LeaderPace {
   const site::EventQueue& queue_;
   SharedParts& shared_;
   Beats& beats_ = shared_.beats;
+  ShownEvents& shown_;
   step::Outbox& box_;
   step::Timer timer_;
   Overtaking overtaking_;

@@ -54,7 +54,8 @@ class LeaderPaceTest : public PacePartTest {
   std::size_t full_batch() const { return local_batch_items(epoch_.cluster); }
   Duration debt() const { return debt_of(pace_); }
 
-  LeaderPace pace_{epoch_, queue_, shared_, box_};
+  ShownEvents shown_events_{queue_, box_};
+  LeaderPace pace_{epoch_, queue_, shared_, shown_events_, box_};
   LeaderPace::Position now_{{}, true, true, true};
   std::uint64_t session_ = 1;
   bool peers_answer_ = true;

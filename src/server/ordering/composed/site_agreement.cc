@@ -35,6 +35,7 @@ Status SiteAgreement::open(const std::vector<agreement::Record>& log, const Voti
   options.view_change_timeout = config.timeouts.view_change;
   options.view_change_cap = config.timeouts.view_change_cap;
   options.host_judges_speed = true;
+  options.offers_first = true;
   if (!epoch_.domain.epoch_id.empty()) options.skips_leaders_until = LastLeaders::kMostBatches;
   options.voting = gate.voting();
   options.since = gate.memory_since();

@@ -51,6 +51,11 @@ void SiteSender::repeat_ack(ServerId to) {
   perform(actions);
 }
 
+void SiteSender::on_report(ServerId from, const wire::LinkReport& report) {
+  forwarder_.on_report(from, report, machine_.links().at(from.site));
+  flush(from.site);
+}
+
 void SiteSender::on_timer(step::TimerName timer) {
   if (timer.timer_class == step::TimerClass::kAckRepeat) {
     return forwarder_.on_ack_timer(
@@ -63,6 +68,11 @@ void SiteSender::on_timer(step::TimerName timer) {
 
 void SiteSender::perform(const site::blink::ForwarderActions& actions) {
   for (const auto& one : actions.sends) box_.send({one.to}, wire::KIND_SITE_DATA, one.data);
+  for (const auto& [to, inquiry] : actions.inquiries) {
+    wire::LinkNames message;
+    *message.mutable_inquiry() = inquiry;
+    box_.send({to}, wire::KIND_LINK_NAMES, message);
+  }
   for (const auto& timer : actions.retransmit_timers) {
     box_.output().timers.push_back(
         {step::timer_id(step::TimerClass::kRetransmit, timer.link), timer.after});
@@ -85,10 +95,14 @@ std::size_t SiteSender::large_bytes_to(SiteId site) const {
   return bytes;
 }
 
-bool SiteSender::are_all_links_busy() const {
-  return std::ranges::all_of(machine_.links(), [this](const auto& entry) {
-    return large_bytes_to(entry.first) > 0 || forwarder_.is_overdue(entry.first);
+bool SiteSender::are_all_links_busy() {
+  const bool are_busy = std::ranges::all_of(machine_.links(), [this](const auto& entry) {
+    const auto& [site, link] = entry;
+    const std::uint64_t last = awaited_.try_emplace(site, link.next_out() - 1).first->second;
+    return !link.unacknowledged().empty() && link.acknowledged() < last;
   });
+  if (!are_busy) awaited_.clear();
+  return are_busy;
 }
 
 void SiteSender::add_status(wire::StatusReply& reply) const {

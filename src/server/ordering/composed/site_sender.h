@@ -2,6 +2,9 @@
 // server is the forwarder (docs/protocols/sites.md#links). Not thread-safe.
 #pragma once
 
+#include <cstdint>
+#include <map>
+
 #include "protocol/site/blink/forwarder.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/site_signer.h"
@@ -26,6 +29,7 @@ class SiteSender {
   // Forgets the signatures that no unacknowledged message needs.
   void release_signatures();
   void repeat_ack(ServerId to);
+  void on_report(ServerId from, const wire::LinkReport& report);
   void on_timer(step::TimerName timer);  // TimerClass::kRetransmit and kAckRepeat
 
   // How much longer than `retransmit` the slowest link takes.
@@ -33,8 +37,10 @@ class SiteSender {
   // The large messages that are in flight to this site.
   std::size_t large_bytes_to(SiteId site) const;
   bool has_drained_enough(SiteId site) { return forwarder_.has_drained_enough(site); }
-  // Whether every link waits for an acknowledgement that is overdue or behind a large message.
-  bool are_all_links_busy() const;
+  // Whether every link still waits for the acknowledgement of the messages that it had at the first
+  // of a series of calls. The answer false ends the series. Later messages do not count, because
+  // steady traffic would keep the caller waiting for ever.
+  bool are_all_links_busy();
   void add_status(wire::StatusReply& reply) const;
   void check_invariants() const { forwarder_.check_invariants(); }
 
@@ -46,6 +52,7 @@ class SiteSender {
   SiteSigner& signer_;
   step::Outbox& box_;
   site::blink::Forwarder forwarder_;
+  std::map<SiteId, std::uint64_t> awaited_;  // for are_all_links_busy()
 };
 
 }  // namespace steward::ordering

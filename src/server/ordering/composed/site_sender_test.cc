@@ -35,10 +35,10 @@ TEST_F(SiteSenderTest, SendsAnOutputOnceItIsSigned) {
   }
   EXPECT_FALSE(reached.empty());
   EXPECT_EQ(reached, forwarded_here);
-  EXPECT_FALSE(sender_.are_all_links_busy());
 }
 
-TEST_F(SiteSenderTest, ALargeProposalKeepsAllLinksBusy) {
+TEST_F(SiteSenderTest, AProposalKeepsAllLinksBusy) {
+  EXPECT_FALSE(sender_.are_all_links_busy());
   propose(Bytes(100'000, 'x'));
   EXPECT_GT(sender_.large_bytes_to(1), 100'000U);
   EXPECT_TRUE(sender_.are_all_links_busy());

@@ -71,7 +71,7 @@ bool starts_again(step::TimerName timer, SiteSender& sender, const TimeoutVotes&
 
 // While no other site has acknowledged this site's messages, their votes are not overdue. A Status
 // would queue behind those messages, and be answered with batches that this site has by then.
-bool waits_for_links(site::LmTimerId timer, const SiteSender& sender) {
+bool waits_for_links(site::LmTimerId timer, SiteSender& sender) {
   if (timer != kWideStatusTimer || !sender.are_all_links_busy()) return false;
   probe<"status waits for acknowledgements">();
   return true;

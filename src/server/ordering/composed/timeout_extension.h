@@ -16,6 +16,6 @@ Duration extension_of(step::TimerName timer, const ClusterConfig& config, const 
 bool starts_again(step::TimerName timer, SiteSender& sender, const TimeoutVotes& votes);
 
 // Whether this server must not vote for the expiry of this timer yet.
-bool waits_for_links(site::LmTimerId timer, const SiteSender& sender);
+bool waits_for_links(site::LmTimerId timer, SiteSender& sender);
 
 }  // namespace steward::ordering

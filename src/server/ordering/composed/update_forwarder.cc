@@ -19,9 +19,10 @@ constexpr int kForgetAfter = 8;
 // The wait of an update that is out of turn has not begun.
 constexpr Duration kNotBegun = Duration::max();
 
+constexpr std::size_t kBytesAroundKeptUpdate = 1 << 10;
+
 std::size_t room_of(const verify::CheckedUpdate& update) {
-  constexpr std::size_t kOverhead = 1 << 10;
-  return update.encoded.size() + kOverhead;
+  return update.encoded.size() + kBytesAroundKeptUpdate;
 }
 
 }  // namespace
@@ -38,23 +39,14 @@ UpdateForwarder::UpdateForwarder(const EpochConfig& epoch, const step::OrderStat
       order_(order),
       transit_(transit),
       box_(box),
+      inquiries_(epoch, box),
       gather_timer_(step::TimerClass::kForward, box),
       late_timer_(step::TimerClass::kLate, box) {}
 
 void UpdateForwarder::forward(const verify::CheckedUpdate& update, Leaders leaders) {
   if (leaders.site != epoch_.self.site) {
-    const auto known = kept_.find(key_of(update));
-    if (known == kept_.end()) {
-      if (!keep(update)) return box_.count(counters::kTooManyForwarded);
-    } else {
-      Kept& one = known->second;
-      if (one.age < transit_.times().across(update.encoded.size())) {
-        return box_.count(counters::kForwardInFlight);
-      }
-      avoid_receiver_of(one);
-      one.shift = shift_of(update.client);
-      one.sent = one.age;
-    }
+    if (knows(key_of(update))) return box_.count(counters::kForwardInFlight);
+    if (!keep(update)) return box_.count(counters::kTooManyForwarded);
   }
   gathered_.push_back(update.encoded);
   ++in_period_;
@@ -104,21 +96,25 @@ std::uint32_t UpdateForwarder::shift_of(const Bytes& client) const {
   return found == shifts_.end() ? 0 : found->second;
 }
 
-// The update is late or comes again, so the server that got it may be down.
+// The update is late, so the server that got it may be down.
 void UpdateForwarder::avoid_receiver_of(const Kept& one) {
   if (one.shift == shift_of(one.update.client)) ++shifts_[one.update.client];
 }
 
-bool UpdateForwarder::keep(const verify::CheckedUpdate& update) {
-  const std::size_t room = room_of(update);
-  std::size_t& of_client = bytes_by_client_[update.client];
+bool UpdateForwarder::has_room(const Bytes& client, std::size_t bytes) const {
+  const auto found = bytes_by_client_.find(client);
+  const std::size_t of_client = found == bytes_by_client_.end() ? 0 : found->second;
   const std::size_t most = wire::window_scale(epoch_.cluster) * kMaxBytesOfClient;
-  if (of_client + room > std::min(most, kMaxBytes - bytes_)) return false;
+  return of_client + bytes + kBytesAroundKeptUpdate <= std::min(most, kMaxBytes - bytes_);
+}
+
+bool UpdateForwarder::keep(const verify::CheckedUpdate& update) {
+  if (!has_room(update.client, update.encoded.size())) return false;
   Kept one{update, shift_of(update.client), box_.now()};
   one.out_of_turn = !order_.due(key_of(update));
   if (!kept_.emplace(key_of(update), std::move(one)).second) return true;
-  of_client += room;
-  bytes_ += room;
+  bytes_by_client_[update.client] += room_of(update);
+  bytes_ += room_of(update);
   late_timer_.start(epoch_.cluster.timeouts.client_retry / kTicksInT0);
   return true;
 }
@@ -151,16 +147,50 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::on_late_timer(Leaders leader
     one.age += tick;
     // If it was ordered before its turn, no site holds it any more, and it starts no timer.
     const bool is_due = order_.due(key);
-    if (std::exchange(one.out_of_turn, !is_due) && is_due) one.late = false;
-    if (order_.settled(key) || one.age > kForgetAfter * late_after(one, extra_delay)) {
-      ended.push_back(key);
+    if (std::exchange(one.out_of_turn, !is_due) && is_due) {
+      one.late = false;
+      one.confirmed = Duration(0);
     }
+    const Duration longest = std::max(kForgetAfter * late_after(one, extra_delay), one.confirmed);
+    if (order_.settled(key) || one.age > longest) ended.push_back(key);
   }
   std::vector<verify::CheckedUpdate> late;
   if (leaders.site != epoch_.self.site) late = mark_late(extra_delay);
   for (const site::UpdateKey& key : ended) forget(key);
+  if (leaders.site != epoch_.self.site && trusts_leader_site()) inquire(leaders.site);
   if (!kept_.empty()) late_timer_.start(tick);
   return late;
+}
+
+// After T0, the client gives the update to another server, which forwards it by another route. A
+// leader site that may lie gets no such time, and its claims do not count.
+Duration UpdateForwarder::time_for_second_holder() const {
+  return trusts_leader_site() ? epoch_.cluster.timeouts.client_retry : Duration(0);
+}
+
+// The first inquiry leaves a tick before the update can be late. Each later one doubles its age.
+void UpdateForwarder::inquire(SiteId leader_site) {
+  const Duration period = epoch_.cluster.timeouts.client_retry;
+  const Duration first = period + time_for_second_holder() - period / kTicksInT0;
+  std::vector<site::UpdateKey> keys;
+  for (auto& [key, one] : kept_) {
+    if (one.late || one.age < std::max(first, 2 * one.asked)) continue;
+    one.asked = one.age;
+    keys.push_back(key);
+  }
+  inquiries_.ask(leader_site, keys);
+}
+
+// A confirmation lasts until the answers to the next inquiry are overdue.
+void UpdateForwarder::on_holdings(ServerId from, const wire::Holdings& holdings) {
+  for (const auto& [key, is_held] : inquiries_.on_answer(from, holdings)) {
+    const auto found = kept_.find(key);
+    if (found == kept_.end()) continue;
+    is_held ? probe<"leader site confirms that it holds a forwarded update">()
+            : probe<"leader site lacks a forwarded update">();
+    Kept& one = found->second;
+    one.confirmed = is_held ? 2 * one.asked + epoch_.cluster.timeouts.client_retry : Duration(0);
+  }
 }
 
 std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_delay) {
@@ -177,9 +207,12 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
   for (auto& [key, one] : kept_) {
     const Duration limit = late_after(one, extra_delay);
     const bool is_early = one.age < limit;
-    const bool must_wait = is_early && (is_work_expected || !reveals_stall(key, one));
+    // Load makes every update old, so age does not count while the leader site holds the update.
+    const bool is_held = one.age < one.confirmed;
+    const bool is_overdue = one.age >= limit + time_for_second_holder() && !is_held;
+    const bool must_wait = !is_overdue && (is_work_expected || !reveals_stall(key, one));
+    if (one.age - one.sent >= limit && !is_held && !order_.settled(key)) avoid_receiver_of(one);
     if (must_wait || order_.settled(key)) continue;
-    if (one.age - one.sent >= limit) avoid_receiver_of(one);
     const bool is_first_of_client = late_clients.insert(key.client).second;
     const bool has_place = already_late + late.size() < kMaxLate || is_first_of_client ||
                            (!is_work_expected && is_awaited(key, one));
@@ -249,23 +282,22 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::take_all() {
   for (auto& [key, one] : std::exchange(kept_, {})) updates.push_back(std::move(one.update));
   bytes_ = 0;
   bytes_by_client_.clear();
+  inquiries_.forget();
   return updates;
 }
 
 void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
                              const std::function<bool(const site::UpdateKey&)>& is_ordered_here) {
   for (Bytes& update : handed_over) gathered_.push_back(std::move(update));
+  inquiries_.forget();
   for (auto& [key, one] : kept_) {
-    // A lead that is moved can change before the client has asked a second server.
-    const bool may_be_only_here = one.age < epoch_.cluster.timeouts.client_retry &&
-                                  one.update.encoded.size() < wire::kBulkBytes;
-    one.age = one.sent = Duration(0);
+    one.age = one.sent = one.asked = one.confirmed = Duration(0);
     one.rerouted = false;
     one.late = is_ordered_here(key);
-    // One server sends the update, so that one copy crosses the wide area. It is the one that the
-    // client usually asks first. If it fails or lacks the update, the update becomes late again.
+    // Few servers hold an update, and only the one that its client usually asks first sends a large
+    // one. If that server fails or lacks the update, the update becomes late again.
     const bool is_usual = key.session % epoch_.site().servers.size() == epoch_.self.server;
-    if (!is_usual && !may_be_only_here) continue;
+    if (!is_usual && (one.late || one.update.encoded.size() >= wire::kBulkBytes)) continue;
     one.shift = shift_of(key.client);
     gathered_.push_back(one.update.encoded);
   }

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/ordering/composed/forward_inquiries.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/transit.h"
 #include "server/step/replicated_state.h"
@@ -50,6 +51,8 @@ class UpdateForwarder {
   // `extra_delay` is that of slow links. In a stall, the first late update is exempt from it.
   [[nodiscard]] std::vector<verify::CheckedUpdate> on_late_timer(  // TimerClass::kLate
       Leaders leaders, Duration extra_delay);
+  // Takes the answer of a server of the leader site.
+  void on_holdings(ServerId from, const wire::Holdings& holdings);
   void forget(const site::UpdateKey& key);
   // These servers of other sites are convicted, and get no updates from now on.
   void avoid(std::set<ServerId> servers) { avoided_ = std::move(servers); }
@@ -75,6 +78,7 @@ class UpdateForwarder {
 
   bool empty() const { return kept_.empty(); }
   bool knows(const site::UpdateKey& key) const { return kept_.contains(key); }
+  bool has_room(const Bytes& client, std::size_t bytes) const;
   // Whether a client waits for one of the updates that are not late.
   bool has_awaited_update() const;
   void check_invariants() const;
@@ -86,6 +90,8 @@ class UpdateForwarder {
     Duration since{0};        // the time of the step in which it was kept
     Duration sent{0};         // its age at that time
     Duration age{0};
+    Duration asked{0};      // its age at the last inquiry
+    Duration confirmed{0};  // Up to this age, the leader site is taken to hold it.
     bool late = false;
     bool rerouted = false;
     bool out_of_turn = false;  // when it was kept, or at the last tick
@@ -98,6 +104,9 @@ class UpdateForwarder {
   std::uint32_t shift_of(const Bytes& client) const;
   void avoid_receiver_of(const Kept& one);
   Duration late_after(const Kept& one, Duration extra_delay) const;
+  bool trusts_leader_site() const { return !epoch_.cluster.quorums().byzantine; }
+  Duration time_for_second_holder() const;
+  void inquire(SiteId leader_site);
   std::vector<verify::CheckedUpdate> mark_late(Duration extra_delay);
   bool is_awaited(const site::UpdateKey& key, const Kept& one) const;
   bool reveals_stall(const site::UpdateKey& key, const Kept& one) const;
@@ -106,6 +115,7 @@ class UpdateForwarder {
   const step::OrderState& order_;
   const Transit& transit_;
   step::Outbox& box_;
+  ForwardInquiries inquiries_;
   std::vector<Bytes> gathered_;
   step::Timer gather_timer_;
   std::size_t in_period_ = 0;  // updates since that timer last fired

@@ -6,11 +6,13 @@
 namespace steward::ordering {
 namespace {
 
+// The leader site may lie, so an update is late by its age alone.
 class UpdateForwarderTest : public PartTest {
  protected:
   static constexpr UpdateForwarder::Leaders kSite0{0, 0};
 
-  UpdateForwarderTest() : PartTest({1, 1}) {}
+  explicit UpdateForwarderTest(WideProtocol wide = WideProtocol::kPbft)
+      : PartTest({1, 1}, three_sites(wide)) {}
 
   std::vector<verify::CheckedUpdate> wait_for_t0() {
     EXPECT_TRUE(forwarder_.on_gather_timer(kSite0).empty());
@@ -79,6 +81,74 @@ TEST_F(UpdateForwarderTest, AnUpdateIsLateOnceAndChangesOnlyItsClientsRoute) {
   const Bytes other = site::testing::signed_update(keys_, *keys_.other_client, 1, 1, "x");
   forwarder_.forward(queued_update(other).value(), kSite0);
   EXPECT_EQ(receiver(), (ServerId{0, 1}));
+}
+
+TEST_F(UpdateForwarderTest, AnUpdateIsForwardedOnce) {
+  forwarder_.forward(update(1), kSite0);
+  receiver();
+  wait_for_t0();
+  forwarder_.forward(update(1), kSite0);
+  EXPECT_TRUE(take_sent(wire::KIND_FORWARD).empty());
+}
+
+// One update waits, and a tick before it would be late the leader site has been asked about it.
+class ForwarderUnderPaxos : public UpdateForwarderTest {
+ protected:
+  ForwarderUnderPaxos() : UpdateForwarderTest(WideProtocol::kPaxos) {
+    forwarder_.forward(update(1), kSite0);
+    EXPECT_EQ(late_under_load(7), 0U);
+  }
+
+  // Returns how many updates become late in so many ticks, in each of which a batch is executed.
+  std::size_t late_under_load(int ticks) {
+    std::size_t late = 0;
+    for (; ticks > 0; --ticks) {
+      state_.application.execute(state_.executed() + 1, wire::make_batch({}));
+      late += forwarder_.on_late_timer(kSite0, 0ms).size();
+    }
+    for (const step::Outgoing& sent : take_sent(wire::KIND_FORWARD)) {
+      inquiry_ = body_of<wire::Forward>(sent).inquiry();
+    }
+    return late;
+  }
+  void answer(const std::vector<ServerIndex>& servers, bool holds) {
+    const wire::Holdings holdings = wire::holdings_for(
+        inquiry_, [holds](const auto&) { return !holds; }, [](std::size_t) { return true; });
+    for (const ServerIndex server : servers) forwarder_.on_holdings({0, server}, holdings);
+  }
+
+  wire::Inquiry inquiry_;
+};
+
+TEST_F(ForwarderUnderPaxos, AnUpdateIsNotLateWhileTheLeaderSiteConfirmsIt) {
+  for (const int ticks : {7, 14, 28}) {
+    answer({0, 1}, true);
+    answer({2, 3}, false);
+    EXPECT_EQ(late_under_load(ticks), 0U);
+  }
+  EXPECT_TRUE(forwarder_.knows(key_of(update(1))));
+  EXPECT_EQ(late_under_load(4), 1U) << "The last inquiry has had no answer.";
+}
+
+TEST_F(ForwarderUnderPaxos, OneServersClaimDelaysNothing) {
+  answer({1, 1}, true);
+  EXPECT_EQ(late_under_load(1), 1U);
+}
+
+TEST_F(ForwarderUnderPaxos, ALeaderSiteThatLosesAnUpdateLaterIsFoundOut) {
+  answer({0, 1, 2, 3}, true);
+  EXPECT_EQ(late_under_load(7), 0U);
+  answer({0, 1}, false);
+  EXPECT_EQ(late_under_load(1), 0U) << "The other two may hold it.";
+  answer({2}, false);
+  EXPECT_EQ(late_under_load(1), 1U);
+}
+
+TEST_F(ForwarderUnderPaxos, NoConfirmationHidesAStall) {
+  answer({0, 1, 2, 3}, true);
+  std::size_t late = 0;
+  for (int tick = 0; tick < 4; ++tick) late += forwarder_.on_late_timer(kSite0, 0ms).size();
+  EXPECT_EQ(late, 1U);
 }
 
 TEST_F(UpdateForwarderTest, EachClientHasALateUpdateBeyondTheLimit) {

@@ -1,5 +1,6 @@
 #include "server/ordering/composed/update_router.h"
 
+#include <set>
 #include <utility>
 
 #include "common/probe.h"
@@ -34,7 +35,10 @@ void UpdateRouter::on_client_update(const verify::CheckedUpdate& update, ServerI
 void UpdateRouter::on_forwarded(ServerId from, const verify::ForwardedUpdates& in,
                                 ServerIndex leader) {
   const bool is_near = from.site == epoch_.self.site;
-  if (in.overdue && is_near && leader == epoch_.self.server) return hurry(in.updates, from.server);
+  const bool is_demand = in.overdue && is_near && leader == epoch_.self.server;
+  if (in.inquiry) return answer(from, *in.inquiry, is_demand);
+  if (in.holdings) return forwarder_.on_holdings(from, *in.holdings);
+  if (is_demand) return hurry(in.updates, from.server);
   // An update crosses the wide area once, so only the leader site takes those of other sites.
   if (!site_leads() && !is_near) return box_.count(counters::kNotLeaderSite);
   for (const verify::CheckedUpdate& update : in.updates) {
@@ -54,16 +58,49 @@ void UpdateRouter::accept(const verify::CheckedUpdate& update, ServerIndex leade
   transit_.saw(update.encoded.size());
   if (!site_leads()) return forwarder_.forward(update, leaders(leader));
   if (machine_.pending_updates().knows(key)) return box_.count(counters::kUpdateBeingOrdered);
-  // The window releases every update in the end, so it alone does not bound a client that waits
-  // for no answers.
-  if (update.encoded.size() > site::UpdateWindow::kOwnBytes &&
-      machine_.pending_updates().bytes_of(update.client) >
-          wire::window_scale(epoch_.cluster) * wire::kBaseWindowBytes) {
+  if (exceeds_window(update.client, update.encoded.size())) {
     return box_.count(counters::kClientWindowFull);
   }
   if (!queue_.add_update(key, update.encoded)) box_.count(counters::kUpdateNotQueued);
   if (!queue_.knows(key)) return;  // A flood goes no further.
   if (pass_on && leader != epoch_.self.server) forwarder_.forward(update, leaders(leader));
+}
+
+// The window releases every update in the end, so it alone does not bound a client that waits for
+// no answers.
+bool UpdateRouter::exceeds_window(const Bytes& client, std::size_t bytes) const {
+  return bytes > site::UpdateWindow::kOwnBytes &&
+         machine_.pending_updates().bytes_of(client) >
+             wire::window_scale(epoch_.cluster) * wire::kBaseWindowBytes;
+}
+
+bool UpdateRouter::has_room(const Bytes& client, std::size_t bytes) const {
+  if (!site_leads()) return forwarder_.has_room(client, bytes);
+  return !exceeds_window(client, bytes) && queue_.has_room(client, bytes);
+}
+
+// The leader makes room for what a peer demands. A peer needs no answer unless it is to send.
+void UpdateRouter::answer(ServerId from, const wire::Inquiry& inquiry, bool is_demand) {
+  if (is_demand && std::cmp_greater(inquiry.updates_size(), site::EventQueue::kOldest)) {
+    return box_.count(counters::kTooManyOverdue);
+  }
+  std::set<site::UpdateKey> demanded;
+  const auto lacks = [&](const wire::UpdateName& name) {
+    const site::UpdateKey key = key_of(inquiry.client(), name);
+    const bool is_new = is_demand && demanded.insert(key).second;
+    if (const Bytes* waiting = is_new ? queue_.waiting_update(key) : nullptr) {
+      queue_.hurry_update(key, *waiting, from.server);
+    }
+    return where(key) < Place::kQueued && !order_.settled(key);
+  };
+  const auto fits = [&](std::size_t bytes) {
+    const bool is_held_back = site_leads() && exceeds_window(inquiry.client(), bytes);
+    return is_demand || (!is_held_back && queue_.has_room(inquiry.client(), bytes));
+  };
+  wire::Forward message;
+  *message.mutable_holdings() = wire::holdings_for(inquiry, lacks, fits);
+  if (from.site == epoch_.self.site && message.holdings().unknown().empty()) return;
+  box_.send({from}, wire::KIND_FORWARD, message);
 }
 
 void UpdateRouter::order_late(const verify::CheckedUpdate& update) {

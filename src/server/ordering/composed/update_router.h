@@ -43,6 +43,7 @@ class UpdateRouter {
 
   // The furthest that this update has come, unless it has been executed.
   Place where(const site::UpdateKey& key) const;
+  bool has_room(const Bytes& client, std::size_t bytes) const;
   bool has_forwarded() const { return !forwarder_.empty(); }
   void add_status(wire::StatusReply& reply) const;
   void check_invariants() const { forwarder_.check_invariants(); }
@@ -53,6 +54,8 @@ class UpdateRouter {
     return {machine_.leader_site(), local};
   }
   void accept(const verify::CheckedUpdate& update, ServerIndex leader, bool pass_on);
+  bool exceeds_window(const Bytes& client, std::size_t bytes) const;
+  void answer(ServerId from, const wire::Inquiry& inquiry, bool is_demand);
   void order_late(const verify::CheckedUpdate& update);
   void hurry(const std::vector<verify::CheckedUpdate>& updates, ServerIndex by);
   std::vector<Bytes> hand_over();

@@ -55,6 +55,46 @@ TEST_F(RouterOfAnotherSite, TakesNoUpdateOfAThirdSite) {
   EXPECT_EQ(box_.counters().value(counters::kNotLeaderSite), 1U);
 }
 
+class RouterWithInquiries : public UpdateRouterTest {
+ protected:
+  void ask(ServerId from, const std::vector<std::uint64_t>& sessions, std::size_t bytes,
+           ServerIndex leader = 0) {
+    std::vector<wire::Inquiry> inquiries;
+    for (const std::uint64_t session : sessions) {
+      wire::add_name(inquiries, update(session).client, name_of(key_of(update(session)), bytes));
+    }
+    router_.on_forwarded(from, {.updates = {}, .overdue = true, .inquiry = inquiries.at(0)},
+                         leader);
+  }
+  wire::Holdings answer() {
+    return body_of<wire::Forward>(take_sent(wire::KIND_FORWARD).at(0)).holdings();
+  }
+};
+
+TEST_F(RouterWithInquiries, AsksForWhatItLacksAndHasRoomFor) {
+  router_.on_forwarded({0, 2}, {{update(1)}}, 0);
+  state_.application.expire(key_of(update(2)));
+  ask({0, 2}, {1, 2, 3, 4, 5}, 3 << 19);
+  const wire::Holdings holdings = answer();
+  ASSERT_EQ(holdings.unknown_size(), 2);
+  EXPECT_EQ(holdings.unknown(0).session(), 3U);
+  EXPECT_EQ(holdings.full(0).session(), 5U);
+}
+
+TEST_F(RouterWithInquiries, TellsOnlyOtherSitesThatItLacksNothing) {
+  router_.on_forwarded({0, 2}, {{update(1)}}, 0);
+  ask({0, 2}, {1}, 0);
+  EXPECT_TRUE(box_.output().sends.empty());
+  ask({1, 2}, {1}, 0);
+  EXPECT_TRUE(answer().unknown().empty());
+}
+
+TEST_F(RouterWithInquiries, ALeaderOrdersAnOverdueUpdateFirstThatIsOnlyNamed) {
+  router_.on_forwarded({0, 2}, {{update(1), update(2)}}, 1);
+  ask({0, 2}, {2}, 0, 1);
+  EXPECT_EQ(queue_.waiting(1).at(0).updates, std::vector{update(2).encoded});
+}
+
 TEST_F(UpdateRouterTest, TakesBackTheUpdatesOfADroppedProposalThatAreStillNeeded) {
   const auto event = [this](std::uint64_t session) {
     return site::testing::event_of_update(update(session).encoded);

@@ -58,9 +58,10 @@ void Lead::on_message(ServerId from, const verify::Inbound& message) {
   if (silent_.erase(from) > 0) conditions_.on_loss(from, Conditions::Loss::kSilent, false);
   if (from.site == epoch_.self.site) return;
   echoes_.on_heard(from.site);
+  const auto* forwarded = std::get_if<verify::ForwardedUpdates>(&message);
   if (std::holds_alternative<verify::SiteDataReceived>(message) ||
       std::holds_alternative<verify::SiteWordReceived>(message) ||
-      std::holds_alternative<verify::ForwardedUpdates>(message) ||
+      (forwarded != nullptr && !forwarded->updates.empty()) ||
       std::holds_alternative<verify::DetourAsked>(message)) {
     had_role_at_ = box_.now();
   }

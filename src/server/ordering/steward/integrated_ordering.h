@@ -51,6 +51,10 @@ class IntegratedOrdering final : public Ordering {
   void finish_step() override;
   void seal_output() override;
 
+  bool holds(const site::UpdateKey& key) const override { return pool_.knows(key); }
+  bool has_room(const Bytes& client, std::size_t bytes) const override {
+    return pool_.has_room(client, bytes);
+  }
   bool voting() const override { return gate_.voting(); }
   bool may_read() const override { return guard_.may_read(); }
   Memory memory() const override { return shared_.memory(); }

@@ -210,6 +210,11 @@ std::vector<Bytes> UpdatePool::take_batch() {
   return items;
 }
 
+// It is an estimate, because the limits for whole sites are left out.
+bool UpdatePool::has_room(const Bytes& client, std::size_t bytes) const {
+  return pending_.bytes_of(client) + bytes <= pending_limits(epoch_.cluster).client->bytes;
+}
+
 bool UpdatePool::fills_half_a_batch() const {
   const OrderingConfig& ordering = epoch_.cluster.ordering;
   return pending_.bytes() >= ordering.max_batch_bytes / 2 ||

@@ -50,6 +50,7 @@ class UpdatePool {
   bool knows(const site::UpdateKey& key) const {
     return pending_.knows(key) || proposed_.contains(key);
   }
+  bool has_room(const Bytes& client, std::size_t bytes) const;
   void add_status(wire::StatusReply& reply) const;
   void check_invariants() const;
 

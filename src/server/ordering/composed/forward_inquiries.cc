@@ -1,0 +1,52 @@
+#include "server/ordering/composed/forward_inquiries.h"
+
+#include <utility>
+
+#include "server/ordering/updates.h"
+#include "wire/inquiries.h"
+
+namespace steward::ordering {
+
+void ForwardInquiries::ask(SiteId leader_site, const std::vector<site::UpdateKey>& keys) {
+  std::vector<wire::Inquiry> inquiries;
+  for (const site::UpdateKey& key : keys) wire::add_name(inquiries, key.client, name_of(key, 0));
+  std::vector<ServerId> servers;
+  for (ServerIndex server = 0; server < epoch_.servers_of(leader_site); ++server) {
+    servers.push_back({leader_site, server});
+  }
+  for (wire::Inquiry& inquiry : inquiries) {
+    inquiry.set_id(++inquiries_);
+    Open& open = open_[inquiries_];
+    open.site = leader_site;
+    for (const wire::UpdateName& name : inquiry.updates()) {
+      open.lacking.try_emplace(key_of(inquiry.client(), name));
+    }
+    if (open_.size() > kMostOpen) open_.erase(open_.begin());
+    send_inquiry(servers, std::move(inquiry), box_);
+  }
+}
+
+std::map<site::UpdateKey, bool> ForwardInquiries::on_answer(ServerId from,
+                                                            const wire::Holdings& holdings) {
+  const auto found = open_.find(holdings.id());
+  if (found == open_.end() || found->second.site != from.site) return {};
+  Open& open = found->second;
+  if (!open.answered.insert(from.server).second) return {};
+  for (const auto* names : {&holdings.unknown(), &holdings.full()}) {
+    for (const wire::UpdateName& name : *names) {
+      const auto update = open.lacking.find(key_of(holdings.client(), name));
+      if (update != open.lacking.end()) update->second.insert(from.server);
+    }
+  }
+  const Quorums quorums = epoch_.cluster.sites[from.site].quorums();
+  std::map<site::UpdateKey, bool> verdicts;
+  for (const auto& [key, lacking] : open.lacking) {
+    // A holder that only crashes may also be cut off from its site, so it needs f others too.
+    const bool is_held = open.answered.size() - lacking.size() > quorums.faults;
+    if (is_held || open.answered.size() >= quorums.quorum()) verdicts[key] = is_held;
+  }
+  if (open.answered.size() == quorums.peers) open_.erase(found);
+  return verdicts;
+}
+
+}  // namespace steward::ordering
