@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "common/probe.h"
 #include "net/bodies/find_bodies.h"
 #include "net/bodies/receiver.h"
 #include "net/bodies/sender.h"
@@ -98,7 +99,17 @@ void BodyExchange::send(Duration now, ServerId to, FramePtr frame, Output& out) 
     return out.sends.push_back({to, std::move(frame)});
   }
   const std::vector<BodyPtr> bodies = parts_->learn(now, parts_->self, places);
+  std::vector<BodyPtr> introduced = bodies;
+  std::erase_if(introduced, [now](const BodyPtr& body) {
+    return body->known_since() < now || !body->copies().empty();
+  });
   parts_->sender_to(to).send(now, std::move(frame), places, bodies, out);
+  // A forwarded update returns in a proposal, and then need not cross a slow link again.
+  for (const BodyPtr& body : introduced) {
+    if (!body->copies().at(to).is_offered) continue;
+    probe<"a server gives its site a body that it offers to another">();
+    out.sends.push_back({parts_->self, encode(Type::kBody, body->bytes())});
+  }
   parts_->receiver.advance(now, out);
 }
 

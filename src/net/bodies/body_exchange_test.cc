@@ -114,6 +114,17 @@ TEST_F(Bodies, ARepeatInAnotherMessageCostsOnlyItsName) {
   EXPECT_LT(link_bytes, 31'000U);
 }
 
+TEST_F(Bodies, AnOfferedUpdateDoesNotCrossAgainWhenItReturnsToAnotherServerOfItsSite) {
+  const Bytes update = test_update(1, kLarge);
+  send(kFirst, test_frame({update}));
+  run_for(1s);
+  const FramePtr proposal = test_frame({update}, wire::KIND_SITE_DATA);
+  send(kTarget, proposal, kSecond);
+  run_for(1s);
+  EXPECT_EQ(delivered[kTarget], std::vector{*proposal});
+  EXPECT_LT(link_bytes, kLarge + 1000);
+}
+
 TEST_F(Bodies, ANewForwarderOffersWhatHasWaited) {
   const FramePtr frame = test_frame({test_update(1, 30'000)});
   arrive(kFirst, kSecond, *frame);
