@@ -38,9 +38,14 @@ class Neglect : public PaceCase {
     ASSERT_TRUE(run_until([&] { return world_->checker().agreed() > end; }, 120s));
     ASSERT_GT(std::ssize(other), other_before);
     ASSERT_GE(3 * (std::ssize(victim) - victim_before), 2 * (std::ssize(other) - other_before));
-    const Duration worst = *std::max_element(victim.begin() + victim_before, victim.end());
-    const Duration usual = *std::max_element(other.begin() + other_before, other.end());
-    EXPECT_LE(worst / 1ms, (usual + 2 * longest_latency(config_)) / 1ms);
+    std::vector<Duration> waits(victim.begin() + victim_before, victim.end());
+    std::vector<Duration> usual(other.begin() + other_before, other.end());
+    std::ranges::sort(waits);
+    std::ranges::sort(usual);
+    // A crossing includes the 1 to 2 ms in which a site signs and orders the message.
+    const Duration crossing = longest_latency(config_) + 2ms;
+    EXPECT_LE(waits[waits.size() / 2] / 1ms, (usual[usual.size() / 2] + crossing) / 1ms);
+    EXPECT_LE(waits.back() / 1ms, (usual.back() + 2 * crossing) / 1ms);
     EXPECT_EQ(status({1, 0}).wide_view(), 0U);
   }
 };
