@@ -67,8 +67,11 @@ void PeerIncarnations::record_reported(const std::map<PeerId, Birth>& births) {
   }
 }
 
+// A peer that recovers is no witness, and could have lost any record. If it refused, two such peers
+// could each wait for the other's bound before they enter the view that both have helped to make.
 bool PeerIncarnations::is_forgotten(PeerId peer, const wire::ViewChange& body) const {
-  return predates(peer, body, known_);
+  const bool recovers = !voting_ && since_ > 0 && !known_.contains(options_.self);
+  return !recovers && predates(peer, body, known_);
 }
 
 bool PeerIncarnations::is_refused_by_others(PeerId peer, const wire::ViewChange& body) const {

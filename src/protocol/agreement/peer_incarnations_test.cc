@@ -18,6 +18,15 @@ TEST(PeerIncarnations, ForgetsOnlyOlderViewChangesAboveTheViewOfTheLoss) {
   EXPECT_FALSE(peer.incarnations.is_forgotten(1, view_change_for(4)));
 }
 
+TEST(PeerIncarnations, RefusesNoViewChangeUntilItHasRecoveredItself) {
+  Parts peer(part_options(0));
+  peer.incarnations.lose_state(7);
+  EXPECT_TRUE(peer.incarnations.record_incarnation(2, {5, 0}));
+  EXPECT_FALSE(peer.incarnations.is_forgotten(2, view_change_for(1)));
+  EXPECT_TRUE(peer.incarnations.record_incarnation(0, {7, 1}));
+  EXPECT_TRUE(peer.incarnations.is_forgotten(2, view_change_for(1)));
+}
+
 TEST(PeerIncarnations, KeepsReportsApartFromWhatItKnows) {
   Parts peer(part_options(0));
   peer.incarnations.record_reported({{2, {5, 0}}});
