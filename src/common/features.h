@@ -105,6 +105,7 @@ enum class Feature : std::uint8_t {
   kWriteWindows,
   kReadBarriers,
   kAwaitedResults,
+  kNamedRepeats,
   kCount,
 };
 
@@ -272,6 +273,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kReadBarriers, 10, "An update may be a barrier, which does not reach the service."},
     {Feature::kAwaitedResults, 10,
      "The client table keeps a large result until it is acknowledged, or postpones the write."},
+    {Feature::kNamedRepeats, 10,
+     "A site's timers send only the names of late updates, and ask for no batches."},
 }};
 
 // New clusters begin with these rules, and servers serve clients under no others.

@@ -69,6 +69,7 @@ void LeaderCore::step(Event event, Actions& actions) {
 void LeaderCore::set_rules(Rules rules) {
   rules_ = rules;
   suspicion_.set_rules(rules);
+  retransmission_.set_rules(rules);
 }
 
 // Each stage may enable the next. A peer leaves its view before it makes a new one, proposes in the
@@ -124,7 +125,11 @@ void LeaderCore::on_timer(TimerId timer, Actions& actions) {
   const bool unfinished = has_unfinished_work();
   const StatusExchange::Tick tick = exchange_.tick(unfinished, log_.committed());
   // A peer that does not vote must be shown every batch that is committed.
-  if (tick.speak || (unfinished && !incarnations_.voting())) status_.broadcast(actions);
+  if (tick.speak || (unfinished && !incarnations_.voting())) {
+    status_.broadcast(actions);
+    const bool is_timed = options_.reliable && rules_.has(Feature::kNamedRepeats);
+    actions.sends.back().body.mutable_status()->set_is_timed(is_timed);
+  }
   if (tick.stuck) checkpoints_.request_snapshot(actions);
   status_.forget_asked();
   view_changer_.tick(actions);

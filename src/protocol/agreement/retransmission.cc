@@ -43,7 +43,8 @@ void Retransmission::on_status(const Message& message, Actions& actions) {
   exchange_.heard(peer, status.committed());
   suspicion_.on_status(peer, status);
   if (!exchange_.may_answer(peer)) return rejections_.increment(counters::kExcessStatus);
-  const bool may_repeat = !options_.offers_first || takes_new_offer(peer, status);
+  const bool may_repeat =
+      options_.offers_first ? takes_new_offer(peer, status) : !status.is_timed();
   const Sequence unsent = message.answerable ? answer(message, may_repeat, actions) : 0;
   const bool withholds_view_change = view_changer_.on_status(message, actions, may_repeat);
   // Two peers that both make progress would otherwise offer each other batches for ever.
@@ -51,8 +52,10 @@ void Retransmission::on_status(const Message& message, Actions& actions) {
   const bool has_more = (unsent > 0 || withholds_view_change) && may_offer;
   // An offer arrives behind whatever was on its way, and this peer may have had that by now.
   const Sequence shown = status.offer() > 0 ? status.offered_sequence() : status.committed();
-  const bool lacks = shown > log_.committed() || view_changer_.is_behind(peer, status) ||
-                     misses_proposal(peer, status);
+  const bool lacks_batch =
+      shown > log_.committed() && (!repeats_by_name_ || has_room_for_next(peer));
+  const bool lacks =
+      lacks_batch || view_changer_.is_behind(peer, status) || misses_proposal(peer, status);
   // If this peer has more to give or to get, its own Status brings the other's next one at once.
   if (!has_more && !lacks && !suspicion_.is_news_to(status)) return;
   status_.send(peer, actions);
@@ -62,6 +65,11 @@ void Retransmission::on_status(const Message& message, Actions& actions) {
   if (!has_more) return;
   own.set_offer(++offers_);
   own.set_offered_sequence(unsent);
+}
+
+// A peer whose window is full would drop the batches, so it asks when that has moved.
+bool Retransmission::has_room_for_next(PeerId peer) {
+  return log_.committed() < log_.high() || status_.admit_to_window(log_.committed() + 1, peer);
 }
 
 bool Retransmission::takes_new_offer(PeerId peer, const wire::Status& status) {
@@ -91,7 +99,8 @@ Sequence Retransmission::resend_slots(const Message& message, bool may_repeat,
   std::size_t bytes = 0;
   const auto& slots = log_.slots();
   // The peer needs a snapshot, and batches that it cannot execute would only delay that.
-  const bool has_gap = message.stops_at_gap && status.committed() < log_.committed() &&
+  const bool has_gap = (message.stops_at_gap || repeats_by_name_) &&
+                       status.committed() < log_.committed() &&
                        !slots.contains(status.committed() + 1);
   Sequence unsent = 0;
   for (auto entry = slots.upper_bound(status.committed()); entry != slots.end(); ++entry) {
@@ -104,10 +113,14 @@ Sequence Retransmission::resend_slots(const Message& message, bool may_repeat,
       if (!may_vote) continue;
       normal_case_.resend_votes(n, slot, with_proposal && may_repeat, peer, actions);
       const bool has_proposal = view_.is_leader() && view_.is_filled(slot);
-      if (with_proposal && has_proposal && !may_repeat && unsent == 0) unsent = n;
+      if (with_proposal && has_proposal && !may_repeat && !has_gap && unsent == 0) unsent = n;
       continue;
     }
-    if (has_gap) continue;
+    // Peers with the same hole would otherwise give each other the batches behind it without end.
+    const bool is_behind_hole = n > std::max(log_.committed(), status.committed() + 1);
+    const bool is_useful = (status.proposed() >> bit & 1) == 0 &&
+                           n <= status.stable() + 2 * Sequence{options_.checkpoint_interval};
+    if (has_gap || (is_behind_hole && !is_useful && repeats_by_name_)) continue;
     if (!may_repeat) {
       if (unsent == 0) unsent = n;
       continue;

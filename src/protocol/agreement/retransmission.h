@@ -41,6 +41,7 @@ class Retransmission {
         view_changer_(view_changer),
         rejections_(rejections) {}
 
+  void set_rules(Rules rules) { repeats_by_name_ = rules.has(Feature::kNamedRepeats); }
   void on_status(const Message& message, Actions& actions);
   void on_committed(const Message& message, Actions& actions);
   // This sends a committed batch to each peer that suspects the leader or has asked, if this peer
@@ -51,6 +52,7 @@ class Retransmission {
   void resend_promises(Actions& actions) const;
 
  private:
+  bool has_room_for_next(PeerId peer);
   bool takes_new_offer(PeerId peer, const wire::Status& status);
   // These two return the first batch that they have left unsent, or 0.
   Sequence answer(const Message& message, bool may_repeat, Actions& actions) const;
@@ -68,6 +70,7 @@ class Retransmission {
   const NormalCase& normal_case_;
   ViewChanger& view_changer_;
   metrics::Counters& rejections_;
+  bool repeats_by_name_ = false;
   std::uint64_t offers_ = 0;
   // A peer that takes one of the offers up to this has not yet seen the last answer to it.
   std::map<PeerId, std::uint64_t> spent_offers_;

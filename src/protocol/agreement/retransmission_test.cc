@@ -25,6 +25,25 @@ TEST(Retransmission, AnswersWithEightBatchesAndSaysThatItHasMore) {
   EXPECT_EQ(behind.log.committed(), 8U);
 }
 
+TEST(Retransmission, GivesABatchBehindItsOwnHoleOnlyOnce) {
+  Parts peer(part_options(0));
+  Parts asker(part_options(1));
+  peer.retransmission.set_rules(Rules::newest());
+  for (const Sequence n : {2U, 3U})
+    peer.log.choose(n, {0, wire::make_batch({"a"}), {}}, peer.actions);
+  for (const int expected : {2, 0}) {
+    asker.status.broadcast(asker.actions);
+    peer.retransmission.on_status(message_from(1, asker.take().sends.at(0).body), peer.actions);
+    int given = 0;
+    for (const Send& send : peer.take().sends) {
+      if (!send.batch) continue;
+      ++given;
+      asker.retransmission.on_committed(message_from(0, send.body, send.batch), asker.actions);
+    }
+    EXPECT_EQ(given, expected);
+  }
+}
+
 TEST(Retransmission, RefusesABatchThatContradictsItsPreparedCertificate) {
   Parts peer(part_options(1));
   const wire::BatchPtr prepared = wire::make_batch({"a"});

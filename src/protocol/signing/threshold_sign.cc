@@ -24,6 +24,11 @@ void ThresholdSign::set_keys(SigningKeysPtr keys, SigningActions& actions) {
   const bool new_epoch = keys_ && (keys_->epoch() != keys->epoch() || old_dealing != dealing_);
   keys_ = std::move(keys);
   if (new_epoch) suspects_.clear();
+  // Of the released batches, only the last has the latest acknowledgement and needs new shares.
+  const auto needed_ones = entries_.lower_bound(released_below_);
+  if (new_epoch && needed_ones != entries_.begin()) {
+    entries_.erase(entries_.begin(), std::prev(needed_ones));
+  }
   for (auto& [id, entry] : entries_) {
     if (new_epoch) {
       entry.shares.clear();
@@ -316,6 +321,7 @@ void ThresholdSign::retry(SigningActions& actions) {
   std::size_t left = 0;
   for (const auto& [id, entry] : entries_) {
     if (!entry.statement || !entry.signature.empty()) continue;
+    if (id.number < released_below_ && !awaited_.contains(id)) continue;
     if (entry.wanted) {
       left = kRequestedAhead;
     } else if (left > 0 && std::ranges::count_if(entry.shares, is_usable) < options_.threshold) {
@@ -337,12 +343,9 @@ wire::ShareRequest ThresholdSign::request(const StatementId& id, bool with_proof
 void ThresholdSign::release_below(BatchNumber first_needed, BatchNumber keep) {
   released_below_ = std::max(released_below_, first_needed);
   for (auto it = entries_.begin(); it != entries_.end() && it->first.number < released_below_;) {
-    if (it->first.number == keep) {
-      ++it;
-      continue;
-    }
-    awaited_.erase(it->first);
-    it = entries_.erase(it);
+    const BatchNumber number = it->first.number;
+    if (number != keep) awaited_.erase(it->first);
+    it = number <= keep && number + kReplacedAcks >= keep ? std::next(it) : entries_.erase(it);
   }
 }
 

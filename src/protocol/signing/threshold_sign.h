@@ -92,8 +92,10 @@ class ThresholdSign {
   void retry(SigningActions& actions);
   bool needs_retry() const { return !awaited_.empty(); }
 
-  // Of a logical machine: batches that no unacknowledged output belongs to are forgotten, all below
-  // `first_needed` but `keep`, that of the latest acknowledgement.
+  // Forgets a logical machine's batches below `first_needed`, except `keep`, which has the latest
+  // acknowledgement. Signing may lag, so the kReplacedAcks batches before that are still completed,
+  // but nobody is asked for their shares any more.
+  static constexpr BatchNumber kReplacedAcks = 64;
   void release_below(BatchNumber first_needed, BatchNumber keep);
   // Nobody needs the signature any more.
   void release(const StatementId& id);

@@ -471,10 +471,25 @@ TEST(ThresholdSign, TheLatestAcknowledgementIsStillSignedAfterRelease) {
   site.want(0);
   for (ServerIndex server = 1; server < 4; ++server) site.start(server);
   EXPECT_TRUE(site.is_signed(0));
-  site.start(0, kBatch + 1);
-  site[0].release_below(kBatch + 2, kBatch + 1);
+  constexpr BatchNumber kMuchLater = kBatch + ThresholdSign::kReplacedAcks + 1;
+  site.start(0, kMuchLater);
+  site[0].release_below(kMuchLater + 1, kMuchLater);
   EXPECT_EQ(site[0].signature(kBatch), nullptr);
   EXPECT_EQ(site[0].statements(), 1U);
+}
+
+TEST(ThresholdSign, AReplacedAcknowledgementIsStillSignedButCausesNoRetry) {
+  Site site(4, 3);
+  site.start(0);
+  site.want(0);
+  site.start(0, kBatch + 1);
+  site[0].release_below(kBatch + 2, kBatch + 1);
+  EXPECT_FALSE(site[0].needs_retry());
+  SigningActions actions;
+  site[0].retry(actions);
+  EXPECT_TRUE(actions.requests.empty());
+  for (ServerIndex server = 1; server < 4; ++server) site.start(server);
+  EXPECT_TRUE(site.is_signed(0));
 }
 
 TEST(ThresholdSign, ResultsForReleasedBatchesAreDropped) {

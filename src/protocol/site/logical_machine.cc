@@ -145,6 +145,7 @@ void LogicalMachine::on_message(const wire::SiteData& data, const wire::Leaf& le
   if (leaf.type() == wire::LEAF_SKIP) return incarnation_.on_messages_lost(data.site(), out);
   if (leaf.type() == wire::LEAF_LIFE) return incarnation_.on_message(data, leaf, out);
   if (leaf.type() == wire::LEAF_UPDATE) return wide_.on_site_update(data.site(), leaf.body());
+  if (leaf.type() == wire::LEAF_NAMES) return wide_.on_late_names(data.site(), leaf.body());
   wide_.on_message(data, leaf, out);
 }
 

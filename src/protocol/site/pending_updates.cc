@@ -275,6 +275,11 @@ void PendingUpdates::new_leader() {
   for (auto& [place, one] : waiting_) one.age = one.age < kFirstDue ? one.age : 0;
 }
 
+const Bytes* PendingUpdates::find(const UpdateKey& key) const {
+  const auto known = known_.find(key);
+  return known == known_.end() || !known->second ? nullptr : &waiting_.at(*known->second).update;
+}
+
 std::vector<Bytes> PendingUpdates::waiting() const {
   std::vector<Bytes> out;
   for (const auto& [place, one] : waiting_) out.push_back(one.update);

@@ -87,6 +87,7 @@ class PendingUpdates {
   // Waiting, or large and proposed since the last load(): no replicated decision may rest on it.
   std::size_t bytes_of(const Bytes& client) const;
   bool knows(const UpdateKey& key) const { return known_.contains(key); }
+  const Bytes* find(const UpdateKey& key) const;  // It is null unless the update waits.
   // Is there one, waiting or proposed, of which this is true?
   bool has_update(const std::function<bool(const UpdateKey&)>& what) const;
   std::vector<Bytes> waiting() const;

@@ -181,6 +181,10 @@ bool SiteLinks::holds_update(SiteId to) const {
   });
 }
 
+bool SiteLinks::holds(SiteId to, const Bytes& body) const {
+  return std::ranges::contains(links_.at(to).unacknowledged(), body, &blink::OutMessage::body);
+}
+
 std::vector<SiteLinks::Output> SiteLinks::take_outputs() {
   for (auto& [site, link] : links_) prune(site, link);
   for (auto& [site, message] : outputs_) {

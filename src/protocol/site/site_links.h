@@ -68,6 +68,8 @@ class SiteLinks {
   void send(SiteId to, wire::LeafType type, Bytes body, wire::BatchPtr attachment = nullptr);
   // Returns whether that site has yet to acknowledge a late update.
   bool holds_update(SiteId to) const;
+  // Returns whether it has yet to acknowledge a message with this body.
+  bool holds(SiteId to, const Bytes& body) const;
   // Returns what the batch of events sends, with link sequences. The caller gives each output its
   // place in the signing batch, passes it to push(), and finally calls monitor_all().
   std::vector<Output> take_outputs();

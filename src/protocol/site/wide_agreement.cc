@@ -9,9 +9,11 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "protocol/site/counters.h"
+#include "protocol/site/late_names.h"
 #include "protocol/site/leaf_header.h"
 #include "protocol/site/proposal_limits.h"
 #include "protocol/site/wide_ballot.h"
+#include "protocol/site/wide_core.h"
 #include "protocol/site/wide_proofs.h"
 #include "protocol/site/wide_status.h"
 #include "wire/bulk.h"
@@ -31,31 +33,11 @@ constexpr std::uint32_t kMaxAnswers = 64;
 
 constexpr std::size_t kWidePageBytes = 64 << 10;
 
-// The timeout of wide-area views is divided by these to give the intervals of two timers.
-constexpr int kStatusPart = 4;
+// The timeout of wide-area views is divided by this to give the interval of the pending timer.
 constexpr int kPendingPart = 4;
 
 // A backlog waits so long for the executors to confirm the next checkpoint.
 constexpr Duration kWaitForExecutors = 10s;
-
-std::unique_ptr<agreement::Core> fresh_wide_core(const ClusterConfig& config, SiteId self) {
-  agreement::Options options;
-  options.self = self;
-  options.quorums = config.quorums();
-  options.window = config.ordering.wide_window;
-  options.checkpoint_interval = config.ordering.wide_checkpoint_interval;
-  options.view_change_timeout = wide_view_change(config);
-  options.view_change_cap = config.timeouts.wide_view_change_cap;
-  options.status_interval = options.view_change_timeout / kStatusPart;
-  options.idle_status_interval = options.status_interval;
-  // BLink delivers a message or reports its loss. A site that is alone keeps nothing for others.
-  options.reliable = config.sites.size() > 1;
-  options.asks_first = true;
-  options.may_miss_checkpoints = options.reliable && config.sites[self].has_executors();
-  const auto protocol =
-      config.wide == WideProtocol::kPbft ? agreement::Protocol::kPbft : agreement::Protocol::kPaxos;
-  return agreement::open_core(protocol, options, {}).value();
-}
 
 bool carries_batch(const wire::AgreementMessage& body) {
   return body.has_pre_prepare() || body.has_proposal() || body.has_committed() ||
@@ -272,6 +254,18 @@ void WideAgreement::on_site_update(SiteId from, const Bytes& signed_update) {
   if (is_timed && leader != from) links_.send(leader, wire::LEAF_UPDATE, signed_update);
 }
 
+// A request can cost many updates, so the leader site gets one answer in each batch of events.
+void WideAgreement::on_late_names(SiteId from, const Bytes& body) {
+  wire::LateNames names;
+  if (!names.ParseFromString(body)) return rejections_.increment(counters::kBadWideMessage);
+  if (names.are_wanted()) {
+    if (from != progress().leader || std::exchange(has_sent_wanted_, true)) return;
+    return send_wanted_updates(from, names, pending_, links_);
+  }
+  if (++answers_[from] > kMaxAnswers) return rejections_.increment(counters::kExcessAnswers);
+  request_unknown_updates(from, names, pending_, application_, links_);
+}
+
 // The generation changes with the view, and long before a suspicion lapses, so that old votes
 // cannot be used again.
 std::optional<std::uint64_t> WideAgreement::slowness_vote() const {
@@ -336,6 +330,7 @@ void WideAgreement::finish_batch(LmOutputs& out) {
   }
   timers_.keep_armed(kPendingTimer, late, wide_view_change(config_) / kPendingPart, out);
   answers_.clear();
+  has_sent_wanted_ = false;
 }
 
 void WideAgreement::resend_late_updates(SiteId site) {
@@ -355,8 +350,10 @@ void WideAgreement::on_pending_timer(LmOutputs& out) {
   const bool is_link_busy =
       application_.rules().has(Feature::kPostponedRepeats) && links_.holds_update(wide.leader);
   const PendingUpdates::Tick passed = pending_.tick(wide.committed, timeout_ticks, 0, is_link_busy);
+  const bool sends_names = application_.rules().has(Feature::kNamedRepeats);
+  if (sends_names) send_late_names(wide.leader, passed.to_leader, links_);
   for (const Bytes& update : passed.to_leader) {
-    if (is_in_flight(wide.leader, update, update.size())) continue;
+    if (sends_names || is_in_flight(wide.leader, update, update.size())) continue;
     links_.send(wide.leader, wire::LEAF_UPDATE, update);
   }
   if (!passed.starved) return;
@@ -398,8 +395,7 @@ void WideAgreement::step(agreement::Event event, LmOutputs& out) {
 // messages that are requested or sent again if need be.
 bool WideAgreement::is_in_flight(SiteId to, const Bytes& body, std::size_t bytes) const {
   return application_.rules().has(Feature::kNoRepeatedLargeMessages) && bytes >= wire::kBulkBytes &&
-         std::ranges::any_of(links_.all().at(to).unacknowledged(),
-                             [&body](const blink::OutMessage& one) { return one.body == body; });
+         links_.holds(to, body);
 }
 
 // A site that lags behind a full link asks for batches that are still on it, and each copy would

@@ -61,7 +61,8 @@ class WideAgreement {
   bool shows_next(const wire::SiteData& data) const;
 
   void on_client_update(const Bytes& signed_update, LmOutputs& out);
-  // These two take a leaf that the link has accepted.
+  // These three take a leaf that the link has accepted.
+  void on_late_names(SiteId from, const Bytes& body);
   void on_site_update(SiteId from, const Bytes& signed_update);
   void on_message(const wire::SiteData& data, const wire::Leaf& leaf, LmOutputs& out);
   void on_pending_timer(LmOutputs& out);
@@ -134,6 +135,7 @@ class WideAgreement {
   // These are not replicated state.
   std::map<SiteId, View> view_changes_seen_;  // Only readiness() and shows_next() read it.
   std::map<SiteId, std::uint32_t> answers_;   // It counts this batch's messages to one site alone.
+  bool has_sent_wanted_ = false;              // in this batch
   PageKey saved_end_ = 0;                     // The core's pages in the last snapshot end here.
 };
 

@@ -71,9 +71,6 @@ inline constexpr metrics::Counter kOldIncarnationPromise{{
 inline constexpr metrics::Counter kStateLost{{
     "ordering_state_lost", kEvents, "readmission: this server has forgotten what it promised",
     "This server found that it has lost state."}};
-inline constexpr metrics::Counter kBatchInFlight{{
-    "ordering_batch_in_flight", kMessages, "bulk: under way from the leader",
-    "A large batch was not sent, because the leader's copy may be in flight."}};
 inline constexpr metrics::Counter kCopyInFlight{{
     "ordering_copy_in_flight", kMessages, "bulk: under way already",
     "A large message was not repeated, because the first copy may be in flight."}};

@@ -71,6 +71,8 @@ class Ordering {
 
   // Takes an update of a client of this server. Returns whether this server now holds it.
   virtual bool submit(const verify::CheckedUpdate& update) = 0;
+  // A client has asked about this update, which this server lacks. Its first holder may be faulty.
+  virtual void expect_copy(const site::UpdateKey& /*key*/) {}
   virtual void receive(ServerId from, const verify::Inbound& message) = 0;
   virtual void on_timer(step::TimerName timer) = 0;
   virtual void on_signing_result(const site::SigningResult& result) = 0;

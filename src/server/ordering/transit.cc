@@ -43,20 +43,20 @@ void Transit::on_timer() {
   std::erase_if(arrives_, [this](const auto& entry) { return entry.second < now_; });
 }
 
-void Transit::forget_messages_to(SiteId site) {
-  std::erase_if(arrives_, [site](const auto& entry) { return entry.first.first.site == site; });
-  std::erase_if(all_arrived_, [site](const auto& entry) { return entry.first.site == site; });
-}
-
 void Transit::drop_copies(step::Outgoing& outgoing) {
   const wire::Batch* batch = outgoing.attachment.get();
   const std::size_t bytes = outgoing.body.size() + (batch ? batch->encoded.size() : 0);
   // Parts of a state are asked for one by one, and have a rate of their own.
   if (bytes < wire::kBulkBytes || outgoing.kind == wire::KIND_STATE) return;
+  // Within a site, a name can overtake a large message, and no exchange of bodies saves the copy.
+  const auto is_guessed = [this](ServerId to) {
+    return drops_copies_ || to.site == box_.self().site;
+  };
+  if (std::ranges::none_of(outgoing.to, is_guessed)) return;
   const crypto::Digest what =
       crypto::sha256_parts({outgoing.body, batch ? batch->digest.view() : BytesView()});
   std::erase_if(outgoing.to, [&](ServerId to) {
-    if (departs(to, what, bytes)) return false;
+    if (!is_guessed(to) || departs(to, what, bytes)) return false;
     box_.count(counters::kCopyInFlight);
     return true;
   });

@@ -1,10 +1,9 @@
-// The bulk that is under way as far as one server can tell
-// (docs/protocols/clients.md#large-messages). Cores repeat whatever is not answered soon, and give
-// up on whoever is slow; here copies are taken out of what they send while the first may still be
-// travelling, and their time-outs are drawn out.
+// Estimates the large messages that are under way (docs/protocols/clients.md#large-messages), so
+// that timeouts can be extended by their travel time. It also drops a copy while the first may
+// still be travelling: within the site, and everywhere under the Steward protocol.
 //
-// To a core that is a message lost, or a slow clock: nothing that its safety rests on. Not
-// thread-safe.
+// To a core, that is a slow clock or a lost message, and its safety depends on neither. The class
+// is not thread-safe.
 #pragma once
 
 #include <map>
@@ -20,15 +19,14 @@ namespace steward::ordering {
 class Transit {
  public:
   // `box` outlives this.
-  Transit(const ClusterConfig& config, step::Outbox& box) : times_(config), box_(box) {}
+  Transit(const ClusterConfig& config, step::Outbox& box)
+      : times_(config), drops_copies_(config.wide == WideProtocol::kSteward), box_(box) {}
 
   const wire::BulkTimes& times() const { return times_; }
 
   // Last, with what a step has to say.
   void finish(step::Output& output);
   void on_timer();
-  // What was sent to this site is lost, so copies of it may follow at once.
-  void forget_messages_to(SiteId site);
 
   // This batch has just been committed, so it is on its way from the leader to all.
   void committed(const wire::Batch& batch);
@@ -55,6 +53,7 @@ class Transit {
   void drop_copies(step::Outgoing& outgoing);
 
   const wire::BulkTimes times_;
+  const bool drops_copies_;
   step::Outbox& box_;
   Duration now_{0};  // runs only while something is under way
   bool timer_ = false;

@@ -5,23 +5,24 @@
 namespace steward::ordering {
 namespace {
 
-class TransitTest : public PartTest {
- protected:
-  bool leaves(const Bytes& body) {
-    step::Output output;
-    output.sends.emplace_back().to = {{1, 0}};
-    output.sends.back().body = body;
-    transit_.finish(output);
-    return !output.sends.empty();
-  }
-};
+using TransitTest = PartTest;
 
-TEST_F(TransitTest, DropsTheCopyOfALargeMessageWhileItMayBeInFlight) {
+bool leaves(Transit& transit, const Bytes& body) {
+  step::Output output;
+  output.sends.emplace_back().to = {{1, 0}};
+  output.sends.back().body = body;
+  transit.finish(output);
+  return !output.sends.empty();
+}
+
+TEST_F(TransitTest, DropsTheStewardProtocolsCopyOfALargeMessageWhileItMayBeInFlight) {
   const Bytes large(wire::kBulkBytes, 'x');
-  EXPECT_TRUE(leaves("small") && leaves("small") && leaves(large));
-  EXPECT_FALSE(leaves(large));
-  for (int tick = 0; tick < 100; ++tick) transit_.on_timer();
-  EXPECT_TRUE(leaves(large));
+  EXPECT_TRUE(leaves(transit_, large) && leaves(transit_, large));
+  Transit steward(three_sites(WideProtocol::kSteward), box_);
+  EXPECT_TRUE(leaves(steward, "small") && leaves(steward, "small") && leaves(steward, large));
+  EXPECT_FALSE(leaves(steward, large));
+  for (int tick = 0; tick < 100; ++tick) steward.on_timer();
+  EXPECT_TRUE(leaves(steward, large));
 }
 
 TEST_F(TransitTest, ALargeBatchOfSmallUpdatesIsNoLargeUpdate) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/probe.h"
+#include "common/varint.h"
 #include "wire/inquiries.h"
 #include "wire/schema.h"
 #include "wire/windows.h"
@@ -36,13 +37,24 @@ Admission::Lane Admission::lane_of(const Bytes& client, BytesView frame) {
                       field != wire::ClientMessage::kInquiryFieldNumber};
 }
 
-// The signature is not checked, because the notice goes only to the sender.
+// The signature is not checked, because the notice goes only to the sender. No key is charged for a
+// refused frame, so this reads only its first bytes.
 std::optional<wire::ClientMessage> Admission::notice_for(BytesView frame) {
-  if (wire::first_field(frame) != wire::ClientMessage::kUpdateFieldNumber) return std::nullopt;
-  const auto message = wire::read<wire::ClientMessage>(frame, "update");
-  wire::Update update;
-  if (!message || !update.ParseFromString(message->update().update())) return std::nullopt;
-  return wire::notice_of_full(update.session(), update.timestamp());
+  const auto take_field = [&frame](std::uint64_t number) -> std::uint64_t {
+    BytesView rest = frame;
+    if (take_number(rest) >> 3 != number) return 0;
+    frame = rest;
+    return take_number(frame);
+  };
+  if (take_field(wire::ClientMessage::kUpdateFieldNumber) == 0 ||
+      take_field(wire::SignedUpdate::kUpdateFieldNumber) == 0) {
+    return std::nullopt;
+  }
+  const std::uint64_t key_bytes = take_field(wire::Update::kClientFieldNumber);
+  if (key_bytes == 0 || key_bytes > frame.size()) return std::nullopt;
+  frame.remove_prefix(key_bytes);
+  const std::uint64_t session = take_field(wire::Update::kSessionFieldNumber);
+  return wire::notice_of_full(session, take_field(wire::Update::kTimestampFieldNumber));
 }
 
 bool Admission::admit(const Bytes& source, std::size_t frame_bytes) {

@@ -41,6 +41,8 @@ class Admission {
     return {.source_bytes = 32 << 20, .total_bytes = SIZE_MAX, .keeps_order = true};
   }
   static constexpr std::size_t kFrameOverhead = 1 << 10;  // counted in addition to its bytes
+  // A peer's vote skips the verifying pool only while at most this many of its bytes wait.
+  static constexpr std::size_t kBytesOfFewVotes = 4 << 10;
 
   // A frame is first verified and then given to the server, and it waits before each stage.
   enum class Stage { kVerify, kStep };

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "wire/inquiries.h"
+
 namespace steward::replica {
 namespace {
 
@@ -20,6 +22,22 @@ TEST(Admission, ASourceThatFloodsIsRefusedAndTakesNothingFromOthers) {
   EXPECT_EQ(frames_admitted(admission, "one large frame", 1 << 20), 1U);
   admission.release("flood", 10 << 10);
   EXPECT_EQ(frames_admitted(admission, "flood", 10 << 10), 1U);
+}
+
+TEST(Admission, NamesARefusedUpdateFromItsFirstBytesAlone) {
+  wire::Update update;
+  update.set_client(Bytes(32, 'k'));
+  update.set_session(std::uint64_t{1} << 40);
+  update.set_timestamp(300);
+  update.set_payload(Bytes(1 << 20, 'x'));
+  wire::ClientMessage message;
+  message.mutable_update()->set_update(update.SerializeAsString());
+  const Bytes frame = message.SerializeAsString();
+  EXPECT_EQ(Admission::notice_for(frame.substr(0, 64)).value().SerializeAsString(),
+            wire::notice_of_full(update.session(), 300).SerializeAsString());
+  EXPECT_FALSE(Admission::notice_for(frame.substr(0, 20)));
+  message.mutable_inquiry()->set_id(1);
+  EXPECT_FALSE(Admission::notice_for(message.SerializeAsString()));
 }
 
 TEST(Admission, ManySourcesStayWithinTheTotalAndLeaveRoom) {

@@ -48,11 +48,12 @@ inline void tell_full(step::ConnectionId connection, const site::UpdateKey& key,
 // `is_answered` returns whether an update needs no ordering, and sends its reply if there is one.
 template <class IsAnswered>
 void tell_holdings(step::ConnectionId connection, const wire::Inquiry& inquiry,
-                   const IsAnswered& is_answered, const ordering::Ordering& ordering,
-                   step::Outbox& box) {
+                   const IsAnswered& is_answered, ordering::Ordering& ordering, step::Outbox& box) {
   const auto lacks = [&](const wire::UpdateName& name) {
     const site::UpdateKey key = ordering::key_of(inquiry.client(), name);
-    return !is_answered(key, name.bytes()) && !ordering.holds(key);
+    if (is_answered(key, name.bytes()) || ordering.holds(key)) return false;
+    ordering.expect_copy(key);
+    return true;
   };
   const auto fits = [&](std::size_t bytes) { return ordering.has_room(inquiry.client(), bytes); };
   step::ToClient answer{connection, inquiry.client(), {}};

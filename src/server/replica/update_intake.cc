@@ -24,7 +24,7 @@ void UpdateIntake::on_update(step::ConnectionId connection, const verify::Checke
 
 // A few names could otherwise cost gigabytes of results. The client asks again for the others.
 void UpdateIntake::on_inquiry(step::ConnectionId connection, const wire::Inquiry& inquiry,
-                              const ordering::Ordering& ordering) {
+                              ordering::Ordering& ordering) {
   std::size_t result_bytes = 0;
   const auto is_answered = [&](const site::UpdateKey& key, std::size_t bytes) {
     if (result_bytes >= limits::kMaxResultBytes) return true;

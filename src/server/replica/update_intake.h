@@ -17,7 +17,7 @@ class UpdateIntake {
   void on_update(step::ConnectionId connection, const verify::CheckedUpdate& update,
                  ordering::Ordering& ordering);
   void on_inquiry(step::ConnectionId connection, const wire::Inquiry& inquiry,
-                  const ordering::Ordering& ordering);
+                  ordering::Ordering& ordering);
 
  private:
   state::Execution& execution_;

@@ -30,8 +30,6 @@ constexpr Duration kStopPoll = 100ms;
 constexpr Duration kPatienceAtStop = 10s;
 // What needs no sync waits for the next write that does, for so long at most.
 constexpr Duration kLongestUnwritten = 10ms;
-// A server that has more waiting is in the pool's way, and not in that of the protocol.
-constexpr std::size_t kBytesOfFewVotes = 4 << 10;
 
 // An envelope begins with its kind, or is refused.
 bool is_of_kind(BytesView frame, wire::Kind kind) {
@@ -261,7 +259,8 @@ void ServerHost::on_server_frame(ServerId from, Bytes frame) {
         of_clients ? counters::kRejectedForwardedFrame : counters::kRejectedServerFrame,
         "too many bytes waiting", from);
   if (is_of_kind(frame, wire::KIND_AGREEMENT) && from.site == options_.self.site &&
-      !sent_bad_vote_.at(from.server) && from_servers_.bytes_of(source) <= kBytesOfFewVotes) {
+      !sent_bad_vote_.at(from.server) &&
+      from_servers_.bytes_of(source) <= replica::Admission::kBytesOfFewVotes) {
     return loop_.post([this, from, ticket, frame = std::move(frame)] { hear_vote(from, frame); });
   }
   auto task = [=, this, frame = std::move(frame)] {

@@ -173,7 +173,9 @@ Result<Inbound> Verifier::take_site_data(const Arrival& in) const {
 }
 
 Result<Inbound> Verifier::take_updates(const Arrival& in) const {
-  if (wire::count_fields(in.envelope.body(), {wire::Forward::kUpdatesFieldNumber}) >
+  using wire::Forward;
+  if (wire::count_fields(in.envelope.body(),
+                         {Forward::kUpdatesFieldNumber, Forward::kPreviewsFieldNumber}) >
       limits::kMaxForwardUpdates) {
     return Error{ErrorCode::kTooLarge, "too many forwarded updates"};
   }

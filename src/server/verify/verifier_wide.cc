@@ -22,6 +22,16 @@ constexpr int kCheckedDepth = 3;
 
 Error too_large(const char* what) { return {ErrorCode::kTooLarge, what}; }
 
+Status check_late_names(const Bytes& body) {
+  constexpr std::size_t kKeyBytes = 64;
+  if (body.size() > kKeyBytes * limits::kMaxNamedUpdates ||
+      wire::count_fields(body, {wire::LateNames::kKeysFieldNumber}) > limits::kMaxNamedUpdates) {
+    return too_large("too many names of late updates");
+  }
+  const auto names = wire::read<wire::LateNames>(body, "names of late updates");
+  return names ? Status() : Status(names.error());
+}
+
 }  // namespace
 
 // --- the table
@@ -121,7 +131,9 @@ Status Verifier::check_leaf(const wire::SiteData& data, const wire::Leaf& leaf, 
   const bool acknowledgement = leaf.type() == wire::LEAF_ACK;
   const bool update = leaf.type() == wire::LEAF_UPDATE;
   const bool life = leaf.type() == wire::LEAF_LIFE;
-  if (!message && !acknowledgement && !update && !life && leaf.type() != wire::LEAF_SKIP) {
+  const bool names = leaf.type() == wire::LEAF_NAMES;
+  if (!message && !acknowledgement && !update && !life && !names &&
+      leaf.type() != wire::LEAF_SKIP) {
     return bad_input("a leaf of an unknown type");
   }
   if (leaf.destination() != (acknowledgement ? site::blink::kEverySite : self_.site)) {
@@ -135,6 +147,7 @@ Status Verifier::check_leaf(const wire::SiteData& data, const wire::Leaf& leaf, 
   const Status status = check_path(data, leaf);
   if (!status) return status;
   if (update) return check_wide_update(leaf.body(), work);
+  if (names) return check_late_names(leaf.body());
   if (life && !wire::is_ours(wire::schema_of<wire::SiteLife>(), leaf.body())) {
     return bad_input("a site's life in an unusual encoding");
   }

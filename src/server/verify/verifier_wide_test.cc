@@ -218,6 +218,21 @@ TEST_F(WidePbft, ALateUpdateIsOneThatAClientSigned) {
   EXPECT_EQ(site_refusal(site_data(1, {late})), "a client's signature does not hold");
 }
 
+TEST_F(WidePbft, BoundsTheNamesOfLateUpdates) {
+  const auto refusal = [this](const Bytes& body) {
+    wire::Leaf names = leaf(1, {});
+    names.set_type(wire::LEAF_NAMES);
+    names.set_body(body);
+    return site_refusal(site_data(1, {names}));
+  };
+  wire::LateNames names;
+  for (std::size_t i = 0; i < limits::kMaxNamedUpdates; ++i) names.add_keys("key");
+  EXPECT_EQ(refusal(names.SerializeAsString()), "accepted");
+  names.add_keys("key");
+  EXPECT_EQ(refusal(names.SerializeAsString()), "too many names of late updates");
+  EXPECT_NE(refusal("no names"), "accepted");
+}
+
 class WidePaxos : public VerifierTest {
  protected:
   WidePaxos() : VerifierTest(WideProtocol::kPaxos) {}

@@ -37,6 +37,7 @@ inline constexpr std::array kFeaturesOfOrdering = {
     Feature::kRequestedViewProof,
     Feature::kPlainStatus,
     Feature::kTickets,
+    Feature::kNamedRepeats,
 };
 
 }  // namespace steward

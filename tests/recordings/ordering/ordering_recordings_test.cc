@@ -46,6 +46,7 @@ const std::map<Feature, std::string> kRecordingOf = {
     {Feature::kRequestedViewProof, "0.5/fetch-across-views-9"},
     {Feature::kPlainStatus, "0.5/packed-status-9"},
     {Feature::kTickets, "0.5/first-proposal-9"},
+    {Feature::kNamedRepeats, "0.5/many-sites-8"},
 };
 
 // Returns the number of the first step that has another outcome than the recorded one.

@@ -18,8 +18,6 @@ constexpr std::size_t kMostUnaskedBytes = 16 << 10;
 constexpr std::size_t kBytesIfRateIsUnknown = 8 << 20;
 constexpr std::size_t kMaxDataBytes = 1 << 20;  // leaves in one SiteData
 constexpr Duration kAckRepeat = 100ms;
-// Restarted peers never sign a replaced acknowledgement, so the wait for one has a limit.
-constexpr BatchNumber kBatchesToKeepAck = 64;
 // After more failed virtual links in a row, the receiver is more likely to be slow or away.
 constexpr std::uint64_t kUsualFailures = 2;
 
@@ -64,16 +62,12 @@ Duration Forwarder::extra_delay() const {
   return config_.timeouts.retransmit * (periods.at(config_.quorums().one_correct() - 1) - 1);
 }
 
-// A late acknowledgement does not widen the window while the forwarder repeats messages, because it
-// probably answers the first copies.
 void Forwarder::follow_acknowledgements(const Link& link, Outgoing& state) const {
   if (link.acknowledged() <= state.acknowledged) return;
-  const bool late = state.backoff.waited() > 0 && state.backoff.delay().slow();
   state.backoff.answered();
   state.acknowledged = link.acknowledged();
   state.sent_up_to = std::max(state.sent_up_to, state.acknowledged);
   if (state.acknowledged >= state.repeats_up_to) state.awaits_report = false;
-  if (late && state.sent_up_to < state.repeats_up_to) return;
   state.window_bytes = std::min(2 * state.window_bytes, wire::link_window_bytes(config_));
 }
 
@@ -98,13 +92,11 @@ bool Forwarder::follow_virtual_link(SiteId site, const Link& link, Outgoing& sta
   const bool was_active =
       std::exchange(state.active, current(site, link).forwarder == self_.server);
   if (!state.active || (was_active && state.replaced == link.replaced())) return state.active;
-  const bool slow = state.backoff.delay().slow() || state.failing;
-  if (slow) probe<"forwarder takes over a slow link">();
   state.replaced = link.replaced();
   state.sent_up_to = link.acknowledged();
   state.repeats_up_to = link.next_out() - 1;
   state.outdated_inquiries = state.inquiries;
-  state.window_bytes = slow ? kMinWindowBytes : kInitialWindowBytes;
+  state.window_bytes = kInitialWindowBytes;
   state.ack_sent = 0;
   state.backoff.repeated();
   // Nobody has sent anything before the link's first pair.
@@ -211,9 +203,9 @@ void Forwarder::send_kept_ack(SiteId site, const LogicalMachine& machine,
                               const ThresholdSign& signing, Outgoing& state,
                               ForwarderActions& actions) {
   std::optional<OutMessage>& kept = state.kept_ack;
-  // The site signs no replaced acknowledgement that is older than all its queued messages.
-  if (kept && (kept->batch <= state.ack_sent || kept->batch < machine.first_needed_batch() ||
-               kept->batch + kBatchesToKeepAck < machine.executed())) {
+  // Restarted peers never sign a replaced acknowledgement, so the wait for one has a limit.
+  if (kept && (kept->batch <= state.ack_sent ||
+               kept->batch + ThresholdSign::kReplacedAcks < machine.latest_ack()->batch)) {
     kept.reset();
   }
   if (const Bytes* signature = kept ? signing.signature(kept->batch) : nullptr) {
@@ -242,7 +234,6 @@ void Forwarder::repeat_ack(ServerId to, const LogicalMachine& machine, const Thr
 }
 
 void Forwarder::go_back(std::uint64_t arrived, Outgoing& state) {
-  state.repeats_up_to = std::max(state.repeats_up_to, state.sent_up_to);
   state.sent_up_to = arrived;
   state.outdated_inquiries = state.inquiries;
   state.window_bytes = kMinWindowBytes;

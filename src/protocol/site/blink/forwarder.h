@@ -102,7 +102,7 @@ class Forwarder {
     bool active = false;
     Replaced replaced;
     std::uint64_t sent_up_to = 0;
-    std::uint64_t repeats_up_to = 0;  // the receiver may still have these in its queues
+    std::uint64_t repeats_up_to = 0;  // An earlier pair may have delivered these.
     std::uint64_t inquiries = 0;
     std::uint64_t outdated_inquiries = 0;  // The answers to these do not know of the last repeat.
     bool awaits_report = false;            // It has taken over, and does not know where to begin.

@@ -149,9 +149,9 @@ TEST(Forwarder, OnlyTheForwarderOfTheVirtualLinkSends) {
   }
 }
 
+// The site has no messages of its own, so only the acknowledgements keep their batches.
 TEST(Forwarder, AcknowledgesAlthoughSigningAlwaysLags) {
   Sending site(0);
-  site.propose();
   site.sign = false;
   site.receive(true);
   int sent = acknowledgements(site.pump());
@@ -159,6 +159,7 @@ TEST(Forwarder, AcknowledgesAlthoughSigningAlwaysLags) {
     const BatchNumber replaced = site.machine.latest_ack()->batch;
     site.receive(true);
     sent += acknowledgements(site.pump());
+    site.signing.release_below(site.machine.first_needed_batch(), site.machine.latest_ack()->batch);
     site.make_signature(replaced);
     sent += acknowledgements(site.pump());
   }
@@ -292,7 +293,7 @@ TEST(Forwarder, ALinkThatKeepsFailingAddsNoExtraDelay) {
   EXPECT_EQ(site.forwarder.extra_delay(), Duration(0));
 }
 
-TEST(Forwarder, TakesOverASlowLinkWithASmallWindow) {
+TEST(Forwarder, TakesOverASlowLinkWithTheUsualWindow) {
   Sending site(virtual_link(4, 4, 1).forwarder);
   for (int i = 0; i < 5; ++i) site.propose(40'000);
   site.pump();
@@ -300,12 +301,7 @@ TEST(Forwarder, TakesOverASlowLinkWithASmallWindow) {
   site.acknowledge(1);
   site.pump();
   site.time_out(kLinkTimer | 1);
-  EXPECT_EQ(sequences(site.report(site.pump(), 2)), Sequences{2});
-  site.time_passes();
-  site.acknowledge(2);  // late again, so it may answer the first copy
-  EXPECT_EQ(sequences(site.pump()), Sequences{3});
-  site.acknowledge(3);
-  EXPECT_EQ(sequences(site.pump()), (Sequences{4, 5}));
+  EXPECT_EQ(sequences(site.report(site.pump(), 2)), (Sequences{2, 3, 4, 5}));
 }
 
 TEST(Forwarder, ANewPairWithALongQueueFirstAsksWhatHasArrived) {

@@ -63,16 +63,16 @@ ComposedOrdering::ComposedOrdering(const EpochConfig& epoch, Options options,
       shared_(epoch, stored, options.confirmation, local_empty_batches(epoch.cluster), box),
       machine_(epoch.cluster, epoch.domain, epoch.self.site, epoch.site_key(), state.application),
       queue_(make_event_queue(epoch)),
-      agreement_(epoch, transit_, box),
+      agreement_(epoch, box),
       votes_(epoch, machine_, box),
       sender_(epoch, machine_, signing_, signer_, box),
       renewal_(std::move(options.share), machine_, state.order, queue_, signer_, evidence_, box),
       recovery_(epoch, machine_, state.order, queue_, start_wait_, sender_, box),
       catch_up_(epoch, machine_, state.transfers, votes_, box),
-      executor_(epoch,
-                {agreement_, machine_, queue_, transit_, flow_, votes_, sender_, renewal_,
-                 recovery_, catch_up_},
-                state, box),
+      executor_(
+          epoch,
+          {agreement_, machine_, queue_, flow_, votes_, sender_, renewal_, recovery_, catch_up_},
+          state, box),
       router_(epoch, machine_, state.order, queue_, transit_, box),
       early_votes_(epoch.cluster.timeouts.view_change, epoch.cluster.quorums(), machine_, queue_),
       spare_(epoch.cluster, machine_, queue_, box),
@@ -431,10 +431,7 @@ void ComposedOrdering::follow_lead() {
   shared_.lead.follow({agreement_.progress().installed, machine_.wide().installed,
                        machine_.wide().committed, voting(), keeps_up,
                        !machine_.pending_updates().empty()});
-  for (const SiteId site : shared_.detours.take_opened()) {
-    transit_.forget_messages_to(site);
-    sender_.on_detour(site);
-  }
+  for (const SiteId site : shared_.detours.take_opened()) sender_.on_detour(site);
 }
 
 // LeaderPace complains of a convict whose view is installed.

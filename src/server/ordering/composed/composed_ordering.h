@@ -54,6 +54,7 @@ class ComposedOrdering final : public Ordering {
   void finish_step() override;
   void seal_output() override;
 
+  void expect_copy(const site::UpdateKey& key) override { router_.expect_copy(key); }
   bool holds(const site::UpdateKey& key) const override {
     return router_.where(key) != UpdateRouter::Place::kNowhere;
   }

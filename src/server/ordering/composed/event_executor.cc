@@ -61,10 +61,7 @@ void EventExecutor::follow(const SiteAgreement::Decisions& decisions) {
 void EventExecutor::execute(const agreement::Commit& commit) {
   step::Output& out = box_.output();
   const Sequence local = commit.sequence;
-  if (!replaying_) {
-    out.marks.push_back({step::Mark::Kind::kOrdered, local});
-    parts_.transit.committed(*commit.batch);
-  }
+  if (!replaying_) out.marks.push_back({step::Mark::Kind::kOrdered, local});
   parts_.flow.on_ordered(local, *commit.batch);
   const bool waits_for_state = parts_.machine.installs(*commit.batch);
   site::LmOutputs outputs;

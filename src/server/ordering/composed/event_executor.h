@@ -22,7 +22,6 @@ class EventExecutor {
     SiteAgreement& agreement;
     site::LogicalMachine& machine;
     site::EventQueue& queue;
-    Transit& transit;
     FlowControl& flow;
     TimeoutVotes& votes;
     SiteSender& sender;

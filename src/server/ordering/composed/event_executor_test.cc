@@ -34,15 +34,15 @@ class EventExecutorTest : public ComposedPartTest {
     executor_.check_invariants();
   }
 
-  SiteAgreement agreement_{epoch_, transit_, box_};
+  SiteAgreement agreement_{epoch_, box_};
   RenewalDriver renewal_{share_of(1), machine_, state_, queue_, signer_, evidence_, box_};
   SiteRecovery recovery_{epoch_, machine_, state_, queue_, start_wait_, sender_, box_};
   SiteCatchUp catch_up_{epoch_, machine_, state_, votes_, box_};
-  EventExecutor executor_{epoch_,
-                          {agreement_, machine_, queue_, transit_, flow_, votes_, sender_, renewal_,
-                           recovery_, catch_up_},
-                          state_.all(),
-                          box_};
+  EventExecutor executor_{
+      epoch_,
+      {agreement_, machine_, queue_, flow_, votes_, sender_, renewal_, recovery_, catch_up_},
+      state_.all(),
+      box_};
 };
 
 TEST_F(EventExecutorTest, AnExecutedUpdateLeavesTheQueueAndItsProposalIsSigned) {

@@ -24,17 +24,25 @@ class ForwardInquiries {
   ForwardInquiries(const EpochConfig& epoch, step::Outbox& box) : epoch_(epoch), box_(box) {}
 
   void ask(SiteId leader_site, const std::vector<site::UpdateKey>& keys);
-  // Says of the updates of that inquiry whether f+1 servers hold them. It leaves out those that
-  // fewer hold until a quorum has answered.
-  std::map<site::UpdateKey, bool> on_answer(ServerId from, const wire::Holdings& holdings);
+  struct Verdict {
+    bool is_held = false;          // by f+1 servers
+    std::vector<ServerId> askers;  // Otherwise, up to f+1 servers that lack it and have room.
+  };
+  // Returns the verdicts that this answer brings. An update is denied once a quorum has answered,
+  // but a later answer can still confirm it. A verdict ends the older inquiries about its update.
+  std::map<site::UpdateKey, Verdict> on_answer(ServerId from, const wire::Holdings& holdings);
   // The answers of a former leader site do not count.
   void forget() { open_.clear(); }
 
  private:
+  struct Denials {
+    std::set<ServerIndex> lacking;
+    std::vector<ServerId> askers;
+  };
   struct Open {
     SiteId site = 0;
     std::set<ServerIndex> answered;
-    std::map<site::UpdateKey, std::set<ServerIndex>> lacking;
+    std::map<site::UpdateKey, Denials> updates;  // that are not yet confirmed
   };
 
   const EpochConfig& epoch_;

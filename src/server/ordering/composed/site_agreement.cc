@@ -71,9 +71,6 @@ SiteAgreement::Decisions SiteAgreement::perform(agreement::Actions actions) {
 }
 
 void SiteAgreement::send(agreement::Send send) {
-  if (send.body.has_committed() && transit_.is_on_its_way(*send.batch, epoch_.self.site)) {
-    return box_.count(counters::kBatchInFlight);
-  }
   step::Outgoing message;
   message.to_self = !send.to || *send.to == epoch_.self.server;
   if (!send.to) message.to = box_.others();

@@ -11,7 +11,6 @@
 #include "server/ordering/composed/checkpoint_votes.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/recovery/voting_gate.h"
-#include "server/ordering/transit.h"
 
 namespace steward::ordering {
 
@@ -23,8 +22,8 @@ class SiteAgreement {
   };
 
   // All references outlive this object.
-  SiteAgreement(const EpochConfig& epoch, const Transit& transit, step::Outbox& box)
-      : epoch_(epoch), transit_(transit), box_(box), checkpoint_votes_(epoch.site().quorums()) {}
+  SiteAgreement(const EpochConfig& epoch, step::Outbox& box)
+      : epoch_(epoch), box_(box), checkpoint_votes_(epoch.site().quorums()) {}
 
   // Precedes all other calls.
   Status open(const std::vector<agreement::Record>& log, const VotingGate& gate);
@@ -53,7 +52,6 @@ class SiteAgreement {
   void send(agreement::Send send);
 
   const EpochConfig& epoch_;
-  const Transit& transit_;
   step::Outbox& box_;
   std::unique_ptr<agreement::Core> core_;
   CheckpointVotes checkpoint_votes_;

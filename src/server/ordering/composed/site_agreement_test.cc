@@ -12,7 +12,7 @@ class SiteAgreementTest : public ComposedPartTest {
     EXPECT_TRUE(agreement_.replay().commits.empty());
   }
 
-  SiteAgreement agreement_{epoch_, transit_, box_};
+  SiteAgreement agreement_{epoch_, box_};
 };
 
 TEST_F(SiteAgreementTest, ProposesOnlyWhenItMayVoteAndAfterASyncedWrite) {

@@ -8,6 +8,7 @@
 #include "common/probe.h"
 #include "server/ordering/counters.h"
 #include "server/ordering/updates.h"
+#include "wire/body_size.h"
 #include "wire/windows.h"
 
 namespace steward::ordering {
@@ -20,6 +21,11 @@ constexpr int kForgetAfter = 8;
 constexpr Duration kNotBegun = Duration::max();
 
 constexpr std::size_t kBytesAroundKeptUpdate = 1 << 10;
+// A client's copies follow its inquiry within a round trip. Beyond so many names, the lowest is
+// forgotten, because sessions and timestamps only grow.
+constexpr std::size_t kMostExpected = 1024;
+// On a link that is stated to be this fast, the leader's window lets every proposal travel whole.
+constexpr std::uint64_t kQuickRate = 10'000'000;
 
 std::size_t room_of(const verify::CheckedUpdate& update) {
   return update.encoded.size() + kBytesAroundKeptUpdate;
@@ -47,6 +53,7 @@ void UpdateForwarder::forward(const verify::CheckedUpdate& update, Leaders leade
   if (leaders.site != epoch_.self.site) {
     if (knows(key_of(update))) return box_.count(counters::kForwardInFlight);
     if (!keep(update)) return box_.count(counters::kTooManyForwarded);
+    if (expected_[update.client].erase(key_of(update)) > 0) doubted_.push_back(key_of(update));
   }
   gathered_.push_back(update.encoded);
   ++in_period_;
@@ -78,6 +85,14 @@ void UpdateForwarder::flush(Leaders leaders) {
   }
   for (const auto& [server, some] : by_receiver) send_updates({{leaders.site, server}}, some, box_);
   gather_timer_.start(kGatherUpdatesFor);
+  if (doubted_.empty() || leaders.site == epoch_.self.site) return;
+  inquiries_.ask(leaders.site, std::exchange(doubted_, {}));
+}
+
+void UpdateForwarder::expect_copy(const site::UpdateKey& key) {
+  std::set<site::UpdateKey>& expected = expected_[key.client];
+  if (expected.size() == kMostExpected) expected.erase(expected.begin());
+  expected.insert(key);
 }
 
 // The leader would drop what a convict passes on.
@@ -183,14 +198,37 @@ void UpdateForwarder::inquire(SiteId leader_site) {
 
 // A confirmation lasts until the answers to the next inquiry are overdue.
 void UpdateForwarder::on_holdings(ServerId from, const wire::Holdings& holdings) {
-  for (const auto& [key, is_held] : inquiries_.on_answer(from, holdings)) {
+  for (const auto& [key, verdict] : inquiries_.on_answer(from, holdings)) {
     const auto found = kept_.find(key);
     if (found == kept_.end()) continue;
-    is_held ? probe<"leader site confirms that it holds a forwarded update">()
-            : probe<"leader site lacks a forwarded update">();
     Kept& one = found->second;
-    one.confirmed = is_held ? 2 * one.asked + epoch_.cluster.timeouts.client_retry : Duration(0);
+    if (!verdict.is_held) {
+      probe<"leader site lacks a forwarded update">();
+      one.confirmed = Duration(0);
+      if (!verdict.askers.empty()) send_updates(verdict.askers, {one.update.encoded}, box_);
+    } else if (trusts_leader_site()) {
+      probe<"leader site confirms that it holds a forwarded update">();
+      one.confirmed = 2 * one.asked + epoch_.cluster.timeouts.client_retry;
+      if (!std::exchange(one.is_previewed, true)) send_preview(one.update, from.site);
+    }
   }
+}
+
+// The leader site's links are probably full, and its proposal need not carry a body that the
+// receiver already has.
+void UpdateForwarder::send_preview(const verify::CheckedUpdate& update, SiteId leader_site) {
+  if (update.encoded.size() < wire::kLeastBodyBytes) return;
+  std::vector<ServerId> receivers;
+  for (SiteId site = 0; site < epoch_.cluster.sites.size(); ++site) {
+    if (site == leader_site || site == epoch_.self.site) continue;
+    if (epoch_.cluster.topology.between(leader_site, site).rate_bits_per_s >= kQuickRate) continue;
+    probe<"waiting update goes to a third site ahead of its proposal">();
+    receivers.push_back({site, first_heard(site, epoch_.self.server)});
+  }
+  if (receivers.empty()) return;
+  wire::Forward message;
+  message.add_previews(update.encoded);
+  box_.send(receivers, wire::KIND_FORWARD, message);
 }
 
 std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_delay) {
@@ -282,6 +320,7 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::take_all() {
   for (auto& [key, one] : std::exchange(kept_, {})) updates.push_back(std::move(one.update));
   bytes_ = 0;
   bytes_by_client_.clear();
+  doubted_.clear();
   inquiries_.forget();
   return updates;
 }
@@ -294,10 +333,7 @@ void UpdateForwarder::resend(std::vector<Bytes> handed_over, Leaders leaders,
     one.age = one.sent = one.asked = one.confirmed = Duration(0);
     one.rerouted = false;
     one.late = is_ordered_here(key);
-    // Few servers hold an update, and only the one that its client usually asks first sends a large
-    // one. If that server fails or lacks the update, the update becomes late again.
-    const bool is_usual = key.session % epoch_.site().servers.size() == epoch_.self.server;
-    if (!is_usual && (one.late || one.update.encoded.size() >= wire::kBulkBytes)) continue;
+    if (one.late) continue;  // The logical machine has told all sites of it.
     one.shift = shift_of(key.client);
     gathered_.push_back(one.update.encoded);
   }

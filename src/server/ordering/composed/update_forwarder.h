@@ -51,6 +51,8 @@ class UpdateForwarder {
   // `extra_delay` is that of slow links. In a stall, the first late update is exempt from it.
   [[nodiscard]] std::vector<verify::CheckedUpdate> on_late_timer(  // TimerClass::kLate
       Leaders leaders, Duration extra_delay);
+  // If this update comes soon, the leader site is asked about it as soon as it is forwarded.
+  void expect_copy(const site::UpdateKey& key);
   // Takes the answer of a server of the leader site.
   void on_holdings(ServerId from, const wire::Holdings& holdings);
   void forget(const site::UpdateKey& key);
@@ -72,7 +74,7 @@ class UpdateForwarder {
   [[nodiscard]] std::vector<verify::CheckedUpdate> take_all();
   // This site led until now, and held this update.
   void adopt(const verify::CheckedUpdate& update) { (void)keep(update); }
-  // Sends `handed_over`, and this server's part of the kept updates, to the new leader site.
+  // Sends `handed_over`, and the kept updates that are not late, to the new leader site.
   void resend(std::vector<Bytes> handed_over, Leaders leaders,
               const std::function<bool(const site::UpdateKey&)>& is_ordered_here);
 
@@ -94,6 +96,7 @@ class UpdateForwarder {
     Duration confirmed{0};  // Up to this age, the leader site is taken to hold it.
     bool late = false;
     bool rerouted = false;
+    bool is_previewed = false;
     bool out_of_turn = false;  // when it was kept, or at the last tick
   };
 
@@ -107,6 +110,7 @@ class UpdateForwarder {
   bool trusts_leader_site() const { return !epoch_.cluster.quorums().byzantine; }
   Duration time_for_second_holder() const;
   void inquire(SiteId leader_site);
+  void send_preview(const verify::CheckedUpdate& update, SiteId leader_site);
   std::vector<verify::CheckedUpdate> mark_late(Duration extra_delay);
   bool is_awaited(const site::UpdateKey& key, const Kept& one) const;
   bool reveals_stall(const site::UpdateKey& key, const Kept& one) const;
@@ -117,6 +121,8 @@ class UpdateForwarder {
   step::Outbox& box_;
   ForwardInquiries inquiries_;
   std::vector<Bytes> gathered_;
+  std::map<Bytes, std::set<site::UpdateKey>> expected_;  // by client
+  std::vector<site::UpdateKey> doubted_;                 // These expected ones are being gathered.
   step::Timer gather_timer_;
   std::size_t in_period_ = 0;  // updates since that timer last fired
   bool was_busy_ = false;      // The period before had more than kMostAtOnce.

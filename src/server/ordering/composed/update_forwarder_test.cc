@@ -2,6 +2,7 @@
 
 #include "server/ordering/counters.h"
 #include "server/ordering/testing/part_test.h"
+#include "wire/body_size.h"
 
 namespace steward::ordering {
 namespace {
@@ -83,6 +84,14 @@ TEST_F(UpdateForwarderTest, AnUpdateIsLateOnceAndChangesOnlyItsClientsRoute) {
   EXPECT_EQ(receiver(), (ServerId{0, 1}));
 }
 
+TEST_F(UpdateForwarderTest, EveryHolderGivesALargeUpdateToANewLeaderSite) {
+  forwarder_.forward(update(2, Bytes(wire::kBulkBytes, 'x')), kSite0);
+  EXPECT_EQ(receiver(), (ServerId{0, 1}));
+  EXPECT_TRUE(forwarder_.on_gather_timer(kSite0).empty());
+  forwarder_.resend({}, {2, 0}, [](const site::UpdateKey&) { return false; });
+  EXPECT_EQ(receiver(), (ServerId{2, 1}));
+}
+
 TEST_F(UpdateForwarderTest, AnUpdateIsForwardedOnce) {
   forwarder_.forward(update(1), kSite0);
   receiver();
@@ -107,7 +116,8 @@ class ForwarderUnderPaxos : public UpdateForwarderTest {
       late += forwarder_.on_late_timer(kSite0, 0ms).size();
     }
     for (const step::Outgoing& sent : take_sent(wire::KIND_FORWARD)) {
-      inquiry_ = body_of<wire::Forward>(sent).inquiry();
+      if (body_of<wire::Forward>(sent).has_inquiry())
+        inquiry_ = body_of<wire::Forward>(sent).inquiry();
     }
     return late;
   }
@@ -130,6 +140,19 @@ TEST_F(ForwarderUnderPaxos, AnUpdateIsNotLateWhileTheLeaderSiteConfirmsIt) {
   EXPECT_EQ(late_under_load(4), 1U) << "The last inquiry has had no answer.";
 }
 
+TEST_F(ForwarderUnderPaxos, ShowsAConfirmedBodyToTheThirdSiteOnce) {
+  const auto large = update(2, Bytes(wire::kLeastBodyBytes, 'x'));
+  forwarder_.forward(large, kSite0);
+  EXPECT_EQ(late_under_load(7), 1U) << "Nobody has confirmed the small update.";
+  answer({0}, true);
+  EXPECT_TRUE(take_sent(wire::KIND_FORWARD).empty());
+  answer({1, 2, 3}, true);
+  const auto sent = take_sent(wire::KIND_FORWARD);
+  ASSERT_EQ(sent.size(), 1U);
+  EXPECT_EQ(sent[0].to, (std::vector<ServerId>{{2, 1}}));
+  EXPECT_EQ(body_of<wire::Forward>(sent[0]).previews(0), large.encoded);
+}
+
 TEST_F(ForwarderUnderPaxos, OneServersClaimDelaysNothing) {
   answer({1, 1}, true);
   EXPECT_EQ(late_under_load(1), 1U);
@@ -142,6 +165,23 @@ TEST_F(ForwarderUnderPaxos, ALeaderSiteThatLosesAnUpdateLaterIsFoundOut) {
   EXPECT_EQ(late_under_load(1), 0U) << "The other two may hold it.";
   answer({2}, false);
   EXPECT_EQ(late_under_load(1), 1U);
+}
+
+TEST_F(ForwarderUnderPaxos, AWithheldAnswerRevivesNoConfirmation) {
+  answer({0, 1}, true);
+  const wire::Inquiry first = inquiry_;
+  EXPECT_EQ(late_under_load(7), 0U);
+  answer({0, 1, 2}, false);
+  inquiry_ = first;
+  answer({3}, true);
+  EXPECT_EQ(late_under_load(1), 1U);
+}
+
+TEST_F(ForwarderUnderPaxos, TwoServersThatLackAnUpdateGetItOnce) {
+  answer({3, 0, 2, 1}, false);
+  const auto sent = take_sent(wire::KIND_FORWARD);
+  ASSERT_EQ(sent.size(), 1U);
+  EXPECT_EQ(sent[0].to, (std::vector<ServerId>{{0, 3}, {0, 0}}));
 }
 
 TEST_F(ForwarderUnderPaxos, NoConfirmationHidesAStall) {

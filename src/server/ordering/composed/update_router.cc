@@ -38,6 +38,7 @@ void UpdateRouter::on_forwarded(ServerId from, const verify::ForwardedUpdates& i
   const bool is_demand = in.overdue && is_near && leader == epoch_.self.server;
   if (in.inquiry) return answer(from, *in.inquiry, is_demand);
   if (in.holdings) return forwarder_.on_holdings(from, *in.holdings);
+  if (in.updates.empty()) return;  // It had only previews.
   if (is_demand) return hurry(in.updates, from.server);
   // An update crosses the wide area once, so only the leader site takes those of other sites.
   if (!site_leads() && !is_near) return box_.count(counters::kNotLeaderSite);
@@ -89,6 +90,8 @@ void UpdateRouter::answer(ServerId from, const wire::Inquiry& inquiry, bool is_d
     const site::UpdateKey key = key_of(inquiry.client(), name);
     const bool is_new = is_demand && demanded.insert(key).second;
     if (const Bytes* waiting = is_new ? queue_.waiting_update(key) : nullptr) {
+      // A faulty client may have given the peer a smaller version, which that expects sooner.
+      if (waiting->size() > name.bytes()) return true;
       queue_.hurry_update(key, *waiting, from.server);
     }
     return where(key) < Place::kQueued && !order_.settled(key);

@@ -44,6 +44,7 @@ class UpdateRouter {
   // The furthest that this update has come, unless it has been executed.
   Place where(const site::UpdateKey& key) const;
   bool has_room(const Bytes& client, std::size_t bytes) const;
+  void expect_copy(const site::UpdateKey& key) { forwarder_.expect_copy(key); }
   bool has_forwarded() const { return !forwarder_.empty(); }
   void add_status(wire::StatusReply& reply) const;
   void check_invariants() const { forwarder_.check_invariants(); }

@@ -91,8 +91,14 @@ TEST_F(RouterWithInquiries, TellsOnlyOtherSitesThatItLacksNothing) {
 
 TEST_F(RouterWithInquiries, ALeaderOrdersAnOverdueUpdateFirstThatIsOnlyNamed) {
   router_.on_forwarded({0, 2}, {{update(1), update(2)}}, 1);
-  ask({0, 2}, {2}, 0, 1);
+  ask({0, 2}, {2}, update(2).encoded.size(), 1);
   EXPECT_EQ(queue_.waiting(1).at(0).updates, std::vector{update(2).encoded});
+}
+
+TEST_F(RouterWithInquiries, ALeaderAsksForASmallerVersionOfAnOverdueUpdate) {
+  router_.on_forwarded({0, 2}, {{update(1, Bytes(20'000, 'x'))}}, 1);
+  ask({0, 2}, {1}, 1500, 1);
+  EXPECT_EQ(answer().unknown_size(), 1);
 }
 
 TEST_F(UpdateRouterTest, TakesBackTheUpdatesOfADroppedProposalThatAreStillNeeded) {
