@@ -270,6 +270,8 @@ Result<Report> run(const ClusterConfig& config, const RunOptions& options, Fault
   world.checker().effects().bound_volume();
   world.checker().excuse_misses_if(
       [&] { return !options.is_strict && !why_outside_range(drawn, world.chain()).empty(); });
+  // Time and bytes are promised over TCP. Safety must hold whatever becomes of a frame.
+  if (why_outside_range(drawn).empty()) world.network().use_connections();
   world.set_light_load(is_lightly_loaded(drawn));
   Readmitter readmitter(world);
   std::optional<Founders> founders;

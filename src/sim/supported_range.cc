@@ -77,22 +77,14 @@ void judge_limits(const WorldOptions& world, RangeReasons& reasons) {
   }
 }
 
-void judge_overload(const HeavyLoad& load, RangeReasons& reasons) {
-  if (load.value_bytes >= kLeastSupportedUpdateBytes) return;
-  add_reason(reasons, fmt::format("an overload of updates of {} bytes", load.value_bytes));
-}
-
 }  // namespace
 
 std::vector<std::string> why_outside_range(const DrawnRun& drawn) {
   RangeReasons reasons;
   judge_configuration(drawn.config, reasons);
   judge_limits(drawn.world, reasons);
-  const Deployment& deployment = drawn.deployment;
-  if (deployment.compression) add_reason(reasons, "compression");
+  if (drawn.deployment.compression) add_reason(reasons, "compression");
   if (drawn.config.sites.size() > 1) judge_links(drawn, reasons);
-  if (deployment.burst) judge_overload(*deployment.burst, reasons);
-  if (deployment.overrun) judge_overload(deployment.overrun->load, reasons);
   return reasons;
 }
 

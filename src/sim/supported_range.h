@@ -2,7 +2,6 @@
 // which the bounds of checks/bound.h are promised. Nothing else in the simulator decides that.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -10,9 +9,6 @@
 #include "sim/swarm.h"
 
 namespace steward::sim {
-
-// An overload of smaller updates lies outside. Small updates under a light load lie inside.
-inline constexpr std::size_t kLeastSupportedUpdateBytes = 2 << 10;
 
 // Each result is a reason why the run lies outside, so there is none for a run inside.
 std::vector<std::string> why_outside_range(const DrawnRun& drawn);

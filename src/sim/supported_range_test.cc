@@ -43,19 +43,18 @@ TEST(SupportedRange, NamesOtherProtocolsAndSettings) {
                           "optimised = false"));
 }
 
-TEST(SupportedRange, JudgesTheTrueLinksAndTheUpdatesOfAnOverload) {
+TEST(SupportedRange, JudgesTheTrueLinksButNotTheLoad) {
   DrawnRun drawn = run_of(test_cluster(3, 4));
   drawn.config.topology.wide.rate_bits_per_s = 1'000'000;
   EXPECT_THAT(why_outside_range(drawn), ElementsAre("links of 1Mbit/s"));
   const LinkConfig least{50ms, 2'000'000, 0};
   drawn.deployment.true_links = least;
-  drawn.deployment.overrun = Overrun{least, {.value_bytes = 2048}};
+  drawn.deployment.overrun = Overrun{least, {.value_bytes = 500}};
   drawn.world.workload.payload_bytes = 10;
   EXPECT_THAT(why_outside_range(drawn), ElementsAre());
-  drawn.deployment.overrun = Overrun{{50ms, 1'999'000, 0}, {.value_bytes = 2047}};
+  drawn.deployment.overrun = Overrun{{50ms, 1'999'000, 0}, {}};
   drawn.deployment.link_changes = {{1s, {50ms, 500'000, 0}}};
-  EXPECT_THAT(why_outside_range(drawn), ElementsAre("links of 500kbit/s", "links of 1999kbit/s",
-                                                    "an overload of updates of 2047 bytes"));
+  EXPECT_THAT(why_outside_range(drawn), ElementsAre("links of 500kbit/s", "links of 1999kbit/s"));
 }
 
 TEST(SupportedRange, AChangeCanLeaveIt) {

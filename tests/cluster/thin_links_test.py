@@ -12,8 +12,6 @@ import wide_network
 from cluster_case import PATIENCE_S, ClusterCase, wait_for
 
 LOAD_S = float(os.environ.get("STEWARD_LOAD_S", 60))
-VALUE_BYTES = 50_000
-MOST_LINK_BYTES_PER_BYTE = 7
 # These two only define the recovery time that is printed.
 SLOW_S = 2
 CALM_S = 10
@@ -23,6 +21,10 @@ CALM_S = 10
 class WideCase(ClusterCase):
     bits_per_s = 2e6
     latency_s = 0.025
+    value_bytes = 50_000
+    writers = 36
+    keys_of_writer = 4
+    most_link_bytes_per_byte = 7
 
     @classmethod
     def setUpClass(cls):
@@ -32,7 +34,7 @@ class WideCase(ClusterCase):
         super().setUpClass()
 
     def setUp(self):
-        self.pool = self.enterContext(ThreadPoolExecutor(64))
+        self.pool = self.enterContext(ThreadPoolExecutor(self.writers + self.sites))
         self.load_ends, self.test_ends = threading.Event(), threading.Event()
         self.addCleanup(self.load_ends.set)
         self.addCleanup(self.test_ends.set)
@@ -54,14 +56,15 @@ class WideCase(ClusterCase):
         writes = 0
         with self.redis(user % self.sites) as redis:
             while not self.load_ends.is_set():
-                key, value = f"value:{user}:{writes % 4}", os.urandom(VALUE_BYTES)
+                key = f"value:{user}:{writes % self.keys_of_writer}"
+                value = os.urandom(self.value_bytes)
                 redis.command("SET", key, value)
                 self.values[key] = value
                 writes += 1
-        return writes * VALUE_BYTES
+        return writes * self.value_bytes
 
     def start_load(self):
-        return [self.pool.submit(self.write_values, user) for user in range(12 * self.sites)]
+        return [self.pool.submit(self.write_values, user) for user in range(self.writers)]
 
     def report(self):
         return self.cluster.health()[1]
@@ -131,18 +134,27 @@ class ComposedOverload(WideCase):
         self.test_ends.set()
         cost = (self.network.carried_bytes() - carried) / written
         growth = [peak - before for peak, before in zip(self.memory_mib("VmHWM"), memory)]
-        print(f"\n{self.wide}: {rate / 1000:.0f} kB/s, recovery in {max(0, self.last_slow - ended):.0f}"
-              f" s, {cost:.1f} link bytes per byte, peak growth of memory in MiB {growth}", flush=True)
+        print(f"\n{type(self).__name__}: {rate / 1000:.0f} kB/s, recovery in "
+              f"{max(0, self.last_slow - ended):.0f} s, {cost:.1f} link bytes per byte, "
+              f"peak growth of memory in MiB {growth}", flush=True)
 
         self.check_data([one.result() for one in light])
         self.assertEqual({(one["limit"], one["setting"]) for one in advice}, {("link", "missing")})
         wait_for("the advice ends", lambda: self.report()["wide_rate_advice"] is None)
         self.assertAlmostEqual(self.follow(advice[-1]), self.bits_per_s, delta=self.bits_per_s / 2)
-        self.assertLessEqual(cost, MOST_LINK_BYTES_PER_BYTE)
+        self.assertLessEqual(cost, self.most_link_bytes_per_byte)
 
 
 class StewardOverload(ComposedOverload):
     wide = "steward"
+
+
+class OverloadOfSmallValues(ComposedOverload):
+    bits_per_s = 500e3
+    value_bytes = 1500
+    writers = 240
+    most_link_bytes_per_byte = 9.4  # That is twice what the simulator needs without any repeat.
+    keys_of_writer = 1  # The check reads each key at each site, one after the other.
 
 
 class UnderstatedRate(WideCase):

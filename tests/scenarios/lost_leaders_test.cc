@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "sim/testing/world_case.h"
+#include "sim/workloads/overload.h"
 
 namespace steward::sim {
 namespace {
@@ -20,6 +21,7 @@ class LostLeaders : public WorldCase, public testing::WithParamInterface<NamedCl
                         .think = think,
                         .payload_bytes = payload_bytes,
                         .read_percent = 0,
+                        .other_requests = 1,
                         .has_windows = true};
     options.closes_connections = true;
     world_ = *World::make(config_, options);
@@ -83,6 +85,17 @@ TEST_P(LostLeaders, NorDoesItPauseLargeWritesForLong) {
     world_->run_for(phase);
     world_->inject(Pause{{0, 0}});
     EXPECT_LT(longest_wait(), kLongestPause) << phase / 1ms;
+  }
+}
+
+// The servers extend their timeouts by over 4 s after such an update.
+TEST_P(LostLeaders, ALargeUpdateDoesNotDelayTheNextFailover) {
+  for (const bool is_whole_site : {false, true}) {
+    start();
+    start_heavy_load(*world_, {.writers = 1, .value_bytes = 600'000, .duration = 1ms});
+    world_->run_for(2s);
+    is_whole_site ? silence(0) : world_->inject(Pause{{0, 0}});
+    EXPECT_LT(longest_wait(0), kLongestPause) << is_whole_site;
   }
 }
 
@@ -157,6 +170,17 @@ TEST_F(QuietSite, KeepsALeaderThatStallsForLessThanItsBudget) {
     world_->heal();
     world_->run_for(2s);
     EXPECT_EQ(status({0, 1}).local_view(), 0U) << phase / 1ms;
+  }
+}
+
+TEST_F(QuietSite, ReplacesEachOfManySilentLeadersAsSoonAsTheFirst) {
+  start(200);
+  for (View view = 0; view < 6; ++view) {
+    world_->inject(Pause{{0, static_cast<ServerIndex>(view % 4)}});
+    world_->run_for(3200ms);
+    EXPECT_EQ(status({0, static_cast<ServerIndex>((view + 1) % 4)}).local_view(), view + 1);
+    world_->heal();
+    world_->run_for(1100ms);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "sim/attacks/adversary.h"
 #include "sim/measurement.h"
 #include "sim/testing/world_case.h"
 #include "sim/workloads/overload.h"
@@ -44,7 +45,12 @@ using Names = WorldCase;
 
 TEST_F(Names, AServerThatMissesBatchesGetsEachOnceFromAPeer) {
   constexpr ServerId kDeaf{0, 3};
-  make(test_cluster(1, 4), 1);
+  config_ = test_cluster(1, 4);
+  WorldOptions options;
+  options.workload = {.users = 1, .payload_bytes = 20'000};
+  options.skips_spare_votes = true;  // An offer must not overtake batches as a vote does.
+  world_ = *World::make(config_, options);
+  world_->start_clients();
   world_->network().cut_server(kDeaf, true);
   world_->run_for(500ms);
   world_->stop_clients();
@@ -88,17 +94,69 @@ TEST_F(Names, AnEntryServerThatClaimsWhatItDropsDelaysAWriteByOneTimeout) {
   EXPECT_LT(longest, config_.timeouts.client_retry + 500ms);
 }
 
-// With timers that repeat updates, the links carry 27 bytes for each, and 55 writes fail.
+// The second holder forwards to server 0 of the leader site.
+TEST_F(Names, ASecondFaultyServerInTheLeaderSiteAddsOnlyARoundTrip) {
+  class DropUpdatesAndForwards final : public Strategy {
+    std::string name() const override { return "drop updates and forwards"; }
+    Frame receive_from_client(const Scene& scene, const Bytes& /*key*/, Frame frame) override {
+      const bool is_update = wire::first_field(*frame) == wire::ClientMessage::kUpdateFieldNumber;
+      return is_update && scene.self.site == 1 ? nullptr : frame;
+    }
+    Frame receive(const Scene& scene, ServerId from, Frame frame) override {
+      if (scene.self.site != 0 || from.site == 0) return frame;
+      return thinned<wire::Forward>(frame, wire::KIND_FORWARD,
+                                    [](wire::Forward& one) { return one.updates().empty(); });
+    }
+  };
+  make(test_cluster(3, 4), 2, 400ms);
+  std::vector<StrategyPtr> strategies;
+  strategies.push_back(std::make_unique<DropUpdatesAndForwards>());
+  world_->corrupt({{0, 0}, {1, 1}}, std::move(strategies));
+  world_->clients(1).watch_waits();
+  world_->run_for(9s);
+  const Duration longest = std::ranges::max(world_->clients(1).longest_waits());
+  EXPECT_GT(longest, config_.timeouts.client_retry);
+  EXPECT_LT(longest, config_.timeouts.client_retry + 500ms);
+}
+
+// With timers that repeat updates, the links carry 27 bytes for each, and 55 writes fail. The
+// bounds are twice what the run needs without any repeat.
 TEST_F(Names, AnOverloadOfSmallUpdatesEndsWithItsLoad) {
   ClusterConfig config = test_cluster(3, 4);
   config.topology.wide = {};
   MeasureOptions options;
   options.true_links = LinkConfig{25ms, 500'000, 0};
+  options.world.skips_spare_votes = options.world.workload.has_windows = true;  // like real servers
   const HeavyLoad load{.writers = 240, .value_bytes = 1500, .duration = 10s};
   const OverloadReport report = measure_overload(config, options, load).value().report;
-  EXPECT_LE(report.recovery, 15s);
+  EXPECT_LE(report.recovery, 14s);
   EXPECT_EQ(report.failed_writes, 0U);
-  EXPECT_LE(report.link_bytes_per_acknowledged_byte(), 13.5);
+  EXPECT_LE(report.link_bytes_per_acknowledged_byte(), 9.4);
+}
+
+// With timers that repeat updates, the writers get 42 kB/s, and 13 writes fail.
+TEST_F(Names, AnOverloadOfSlowProcessorsEndsWithItsLoad) {
+  ClusterConfig config = test_cluster(3, 4);
+  config.topology.wide = {50ms, 100'000'000, 0};
+  MeasureOptions options;
+  options.processor_slowdown = 200;
+  options.world.skips_spare_votes = options.world.workload.has_windows = true;
+  const OverloadReport report = measure_overload(config, options, {.duration = 30s}).value().report;
+  EXPECT_GE(report.goodput_bytes_per_s, 104'000);
+  EXPECT_LE(report.recovery, 30s);
+  EXPECT_EQ(report.failed_writes, 0U);
+}
+
+// Equal shares of the leader site's links would allow 375 kB/s.
+TEST_F(Names, WaitingUpdatesUseTheLinksBetweenTheOtherSites) {
+  ClusterConfig config = test_cluster(3, 4);
+  config.topology.wide = {};
+  MeasureOptions options;
+  options.true_links = LinkConfig{25ms, 2'000'000, 0};
+  const HeavyLoad load{.writers = 72, .offered_bits_per_s = 6'000'000, .duration = 30s};
+  const OverloadReport report = measure_overload(config, options, load).value().report;
+  EXPECT_GE(report.goodput_bytes_per_s, 400'000);
+  EXPECT_LE(report.link_bytes_per_acknowledged_byte(), 2.7);
 }
 
 // The run is long enough for pace to replace a leader site whose uplink has a queue.

@@ -69,6 +69,8 @@ set(ci_scenarios
   Merges/PowerLoss.*
   Milliseconds/OneKnowsBetter.*
   Milliseconds/PaceOfEntryAtDelay.AGatewayKeepsItsThroughput/1800
+  Names.AnOverloadOfSlowProcessorsEndsWithItsLoad
+  Names.WaitingUpdatesUseTheLinksBetweenTheOtherSites
   Overload.AClientWhoseUpdateWasDroppedForItsQuotaDoesNotCountAsWaiting
   Overload.ASiteThatWasSlowAndCrashedDoesNotDelayAFailover
   Overload.LargeUpdatesCostAtMostTwiceTheBytes

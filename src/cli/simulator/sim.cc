@@ -305,7 +305,7 @@ void add_range_options(process::Verb verb, Flags& flags) {
                 "supported range. Otherwise such a run reports the miss, and passes\n"
                 "if it stays safe and recovers");
   verb.add_flag("--in-range", flags.in_range,
-                "Draw only settings, links and overloads of the supported range, which\n"
+                "Draw only settings and links of the supported range, which\n"
                 "steward-fault-model(7) states. A drawn change can still leave it");
 }
 

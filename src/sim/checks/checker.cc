@@ -238,9 +238,11 @@ void Checker::server_status(ServerId server, const wire::StatusReply& status) {
     const bool guilty =
         evidence.has_site() ? sites_.distrusts(evidence.site()) : distrusts(accused);
     // The leader of a site that has gone back really has proposed twice for one place.
-    const bool has_forked = !evidence.has_site() && proposed_twice_.contains(accused) &&
-                            evidence.offence() == wire::OFFENCE_TWO_PROPOSALS &&
-                            !exemptions::own_order_is_checked(gone_back_.contains(server.site));
+    const Checker& then = evidence.has_epoch() ? first_.of_epoch(evidence.epoch()) : *this;
+    const bool has_forked =
+        !evidence.has_site() && then.proposed_twice_.contains(accused) &&
+        evidence.offence() == wire::OFFENCE_TWO_PROPOSALS &&
+        !exemptions::own_order_is_checked(then.gone_back_.contains(server.site));
     if (guilty || has_forked) continue;
     violation("no slander: server " + to_string(server) + " says that " +
               (evidence.has_site() ? "site " + std::to_string(evidence.site())

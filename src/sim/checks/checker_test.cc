@@ -262,6 +262,30 @@ TEST_F(CheckerTest, NoticesSlanderOfCorrectServersOnly) {
   EXPECT_EQ(found(), "no slander");
 }
 
+TEST_F(CheckerTest, JudgesEvidenceByTheEpochOfItsOffence) {
+  expect_violation("no slander:");
+  checker_.site_went_back(0);
+  for (const char* digest : {"a", "b"}) {
+    wire::AgreementMessage body;
+    body.mutable_pre_prepare()->set_digest(digest);
+    step::Outgoing proposal;
+    proposal.kind = wire::KIND_AGREEMENT;
+    proposal.body = body.SerializeAsString();
+    proposal.attachment = wire::make_batch({});
+    checker_.server_sent({0, 0}, proposal);
+  }
+  Checker& next = checker_.begin_epoch(keys_, domain_);
+  wire::StatusReply status;
+  wire::Evidence& evidence = *status.add_evidence();
+  evidence.set_offence(wire::OFFENCE_TWO_PROPOSALS);
+  evidence.set_epoch(0);
+  next.server_status({0, 1}, status);
+  EXPECT_EQ(found(), "");
+  evidence.clear_epoch();
+  next.server_status({0, 1}, status);
+  EXPECT_EQ(found(), "no slander");
+}
+
 TEST_F(CheckerTest, NoticesSlanderOfSites) {
   expect_violation("no slander:");
   wire::StatusReply status;

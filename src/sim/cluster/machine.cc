@@ -25,13 +25,6 @@ constexpr std::uint64_t kSlackBytes = 256 << 10;
 constexpr Duration kScrubInterval = 4s;
 constexpr std::uint64_t kFirstToken = 1ULL << 32;  // The nonces of the openings stay below it.
 
-bool is_vote(const Bytes& frame) {
-  constexpr std::size_t kVoteBytes = 512;
-  wire::Envelope envelope;
-  return frame.size() <= kVoteBytes && envelope.ParseFromString(frame) &&
-         envelope.kind() == wire::KIND_AGREEMENT;
-}
-
 Duration hashing(const Costs& costs, std::size_t bytes) {
   return costs.hash_per_kib * static_cast<std::int64_t>(bytes / 1024);
 }
@@ -204,6 +197,7 @@ void Machine::crash(Random& random) {
   if (!abandoned_) memory_.reset();  // Otherwise the process only opens its store again.
   abandoned_ = false;
   cpu_.reset();
+  unverified_.clear();
   reception_.reset();
   heavy_keys_.reset();
   if (pause_ends_) env_.events.cancel(*std::exchange(pause_ends_, std::nullopt));
@@ -218,13 +212,18 @@ void Machine::receive(ServerId from, const Frame& sent) {
   const Frame frame = adversary_ ? adversary().receive(self_, env_.events.now(), from, sent) : sent;
   if (!frame) return;
   const auto slot = std::make_shared<std::optional<replica::Input>>();
-  if (env_.skips_spare_votes && from.site == self_.site && is_vote(*frame)) {
+  if (env_.skips_spare_votes && from.site == self_.site &&
+      unverified_.may_be_overtaken_by(from, *frame)) {
     const auto is_spare = [this](const auto& body) { return server_->is_spare(body); };
     return step(slot, [=, this] { return verify(from, *frame, slot, is_spare); });
   }
+  unverified_.add(from, *frame);
+  const auto pass_on = [=, this] {
+    unverified_.remove(from, *frame);
+    step(slot);
+  };
   cpu_.run(
-      Cpu::Lane::kVerify, [=, this] { return verify(from, *frame, slot, {}); },
-      [this, slot] { step(slot); });
+      Cpu::Lane::kVerify, [=, this] { return verify(from, *frame, slot, {}); }, pass_on);
 }
 
 Duration Machine::verify(ServerId from, const Bytes& frame, const Slot& input,

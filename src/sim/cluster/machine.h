@@ -21,6 +21,7 @@
 #include "sim/cluster/network.h"
 #include "sim/cluster/reception.h"
 #include "sim/cluster/stores.h"
+#include "sim/cluster/unverified_frames.h"
 #include "sim/cluster/wall_clocks.h"
 #include "sim/faults/ambush.h"
 #include "sim/trace.h"
@@ -266,6 +267,7 @@ class Machine {
   std::uint32_t clock_percent_ = 100;
   std::uint64_t damaged_refused_ = 0;
   std::uint64_t steps_ = 0;
+  UnverifiedFrames unverified_;
   Sequence digested_ = 0;  // sequence whose state digest was last compared
   std::map<std::string, std::uint64_t> refused_;
   std::map<std::pair<step::Mark::Kind, std::uint64_t>, Duration> started_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
 #include "wire/bulk.h"
 #include "wire/envelope.pb.h"
 
@@ -11,6 +12,9 @@ namespace {
 constexpr std::size_t kFramingBytes = 4;            // the length before each frame
 constexpr std::size_t kMaxBacklogBytes = 32 << 20;  // waiting on one link; more is dropped
 constexpr SiteId kNoSite = ~SiteId{0};              // in the names of a testbed's links
+// A reset loses about this many frames, so it is that much rarer than the loss of a single one.
+constexpr std::uint32_t kFramesLostInReset = 16;
+constexpr Duration kLongestRedial = 100ms;
 
 bool is_site_data(const Frame& frame) {
   wire::Envelope envelope;
@@ -175,6 +179,9 @@ void Network::spare(std::set<ServerId> servers) {
 
 // Whatever has not left yet is handed over anew; of the message that was just leaving, all of it.
 void Network::change_pace() {
+  for (auto& [ends, connection] : connections_) {
+    connection.small_held_until = connection.large_held_until = Duration(0);
+  }
   for (auto& [ends, link] : links_) {
     if (link.waiting.empty()) continue;
     link.shaper.set_cut(false);
@@ -280,12 +287,45 @@ void Network::carry(const Carried& carried) {
     count(link, from, to, bytes);
     pass(link, carried);
   }
+  if (arrival && uses_connections_) return carry_on_connection(link, carried, *arrival);
   if (!arrival || (!spared && random_.chance(faults_.loss_ppm))) {
     ++dropped_;
     return;
   }
-  arrive(link, carried, *arrival);
-  if (!spared && random_.chance(faults_.duplicate_ppm)) arrive(link, carried, *arrival);
+  arrive_with_faults(link, carried, *arrival);
+  if (!spared && random_.chance(faults_.duplicate_ppm)) arrive_with_faults(link, carried, *arrival);
+}
+
+void Network::carry_on_connection(Link& link, Carried carried, Duration when) {
+  Connection& connection = connections_[{carried.from, carried.to}];
+  const bool spared = spares(carried.from, carried.to);
+  const bool is_open = connection.opens_at <= events_.now();
+  const std::uint32_t reset_ppm = (faults_.loss_ppm + faults_.corrupt_ppm) / kFramesLostInReset;
+  if (is_open && !spared && random_.chance(reset_ppm)) {
+    probe<"connection between servers is reset">();
+    ++connection.resets;
+    // TCP and TLS take a round trip each.
+    connection.opens_at =
+        events_.now() + 4 * link.config.latency + random_.between(1us, kLongestRedial);
+    connection.small_held_until = connection.large_held_until = Duration(0);
+  }
+  if (connection.opens_at > events_.now()) {
+    ++dropped_;
+    return;
+  }
+  carried.resets = connection.resets;
+  Duration& held = carried.stays_behind ? connection.large_held_until : connection.small_held_until;
+  if (const Duration delay = spared ? Duration(0) : draw_delay(); delay > Duration(0)) {
+    held = std::max(held, when + delay);
+  }
+  arrive(link, std::move(carried), std::max({when, held, connection.small_held_until}));
+}
+
+Duration Network::draw_delay() {
+  Duration delay{0};
+  if (faults_.jitter > Duration(0)) delay += random_.between(Duration(0), faults_.jitter);
+  if (random_.chance(faults_.spike_ppm)) delay += random_.between(Duration(0), faults_.spike);
+  return delay;
 }
 
 // Some bits of one byte turned over.
@@ -299,12 +339,15 @@ Frame Network::damage(const Frame& frame) {
   return copy;
 }
 
-void Network::arrive(Link& link, Carried carried, Duration when) {
+void Network::arrive_with_faults(Link& link, Carried carried, Duration when) {
   if (!spares(carried.from, carried.to)) {
-    if (faults_.jitter > Duration(0)) when += random_.between(Duration(0), faults_.jitter);
-    if (random_.chance(faults_.spike_ppm)) when += random_.between(Duration(0), faults_.spike);
+    when += draw_delay();
     carried.damaged = random_.chance(faults_.corrupt_ppm);
   }
+  arrive(link, std::move(carried), when);
+}
+
+void Network::arrive(Link& link, Carried carried, Duration when) {
   link.backlog_bytes += link_bytes(carried);
   max_backlog_bytes_ = std::max(max_backlog_bytes_, link.backlog_bytes);
   if (carried.damaged) carried.frame = damage(carried.frame);
@@ -318,7 +361,9 @@ void Network::arrive(Link& link, Carried carried, Duration when) {
 
 void Network::land(Link& link, const Carried& carried) {
   link.backlog_bytes -= link_bytes(carried);
-  if (is_cut(carried.from, carried.to)) {
+  const bool is_reset =
+      uses_connections_ && connections_[{carried.from, carried.to}].resets != carried.resets;
+  if (is_reset || is_cut(carried.from, carried.to)) {
     ++dropped_;
     return;
   }

@@ -61,6 +61,9 @@ class Network {
   std::optional<Duration> carry_question(ServerId from, ServerId to, std::size_t bytes);
 
   void set_faults(const NetworkFaults& faults) { faults_ = faults; }
+  // From now on, those faults act as they do under TCP and TLS. A loss or damage resets the
+  // connection, a delay holds up the later frames, and no frame arrives twice.
+  void use_connections() { uses_connections_ = true; }
   void cut_site(SiteId site, bool cut);        // from all other sites
   void cut_server(ServerId server, bool cut);  // from all other servers
   // As often as it was blocked it has to be unblocked.
@@ -102,6 +105,15 @@ class Network {
     bool stays_behind = false;    // It does not overtake large frames.
     std::size_t saved_bytes = 0;  // by compression
     bool damaged = false;
+    std::uint32_t resets = 0;  // of its connection, when it was sent
+  };
+  // Each server has a connection of its own to each other one.
+  struct Connection {
+    std::uint32_t resets = 0;
+    Duration opens_at{0};
+    // The last delayed frame arrives then. Small frames overtake those that stay behind.
+    Duration small_held_until{0};
+    Duration large_held_until{0};
   };
   struct Waiting {
     Carried carried;
@@ -132,6 +144,9 @@ class Network {
   std::optional<Duration> occupy(Link& link, ServerId from, ServerId to, std::size_t bytes,
                                  std::size_t times, bool stays_behind);
   void carry(const Carried& carried);
+  void carry_on_connection(Link& link, Carried carried, Duration when);
+  Duration draw_delay();
+  void arrive_with_faults(Link& link, Carried carried, Duration when);
   void arrive(Link& link, Carried carried, Duration when);
   void wait(Link& link, std::uint64_t number, Duration arrival);
   void land(Link& link, const Carried& carried);
@@ -143,6 +158,8 @@ class Network {
   Transport transport_;
   const Deliver deliver_damaged_;
   NetworkFaults faults_;
+  bool uses_connections_ = false;
+  std::map<LinkName, Connection> connections_;
   std::optional<Testbed> testbed_;
   std::optional<LinkConfig> wide_links_;
   std::map<LinkName, Link> links_;

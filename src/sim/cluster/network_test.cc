@@ -104,6 +104,32 @@ TEST_F(NetworkTest, LosesAndDuplicatesAboutAsOftenAsAsked) {
   EXPECT_NEAR(static_cast<double>(arrivals_.size()), 1100, 50);
 }
 
+TEST_F(NetworkTest, AConnectionKeepsTheOrderAndLosesFramesOnlyInRuns) {
+  std::vector<std::uint64_t> numbers;
+  Network network(config_, events_, Random(7), [&numbers](ServerId, ServerId, const Frame& frame) {
+    numbers.push_back(read_u64(*frame, 0));
+  });
+  network.use_connections();
+  network.set_faults({20'000, 500'000, 20'000, 10'000, 100ms, 20ms});
+  for (std::uint64_t number = 0; number < 5000; ++number) {
+    Bytes frame;
+    append_u64(frame, number);
+    network.send({0, 0}, {1, 0}, std::make_shared<const Bytes>(std::move(frame)));
+    events_.run_until(events_.now() + 1ms);
+  }
+  events_.run_until(events_.now() + 1s);
+  int gaps = 0;
+  for (std::size_t i = 1; i < numbers.size(); ++i) {
+    ASSERT_GT(numbers[i], numbers[i - 1]);
+    if (numbers[i] == numbers[i - 1] + 1) continue;
+    ++gaps;
+    // The frames of one crossing are in flight, and a new connection takes four.
+    EXPECT_GE(numbers[i] - numbers[i - 1], 250U);
+  }
+  EXPECT_GT(gaps, 1);
+  EXPECT_EQ(network.damaged(), 0U);
+}
+
 TEST_F(NetworkTest, ABlockIsOneWayAndEndsAsOftenAsItBegan) {
   network_.block({0, 0}, {0, 1}, true);
   network_.block({0, 0}, {0, 1}, true);

@@ -9,7 +9,6 @@
 #include "net/bodies/body_exchange.h"
 #include "sim/cluster/transport.h"
 #include "sim/exemptions.h"
-#include "sim/supported_range.h"
 #include "sim/swarm.h"
 #include "sim/workloads/bulk_writers.h"
 #include "wire/bulk.h"
@@ -19,8 +18,9 @@ namespace {
 
 // Thin links are overloaded by few bytes, which keeps these runs cheap.
 constexpr std::uint64_t kThinnestRate = 500'000;
-constexpr std::size_t kLeastHeavyValue = 5'000;
+constexpr std::size_t kLeastHeavyValue = 500;
 constexpr std::size_t kMostHeavyValue = 20'000;
+constexpr std::uint64_t kMostHeavyWriters = 900;
 constexpr Duration kMostAddedLatency = 400ms;
 
 std::string describe_links(const LinkConfig& links) {
@@ -121,11 +121,13 @@ class DeploymentDraw {
     const std::uint64_t rate = thinnest_rate() + random_.below(6) * kThinnestRate / 5;
     overrun.links.rate_bits_per_s = rate;
     HeavyLoad& load = overrun.load;
-    const std::size_t least =
-        options_.draws_in_range ? kLeastSupportedUpdateBytes : kLeastHeavyValue;
-    load.value_bytes = least + random_.below(kMostHeavyValue - least);
+    const bool are_small = random_.below(3) == 0;
+    const std::size_t least = are_small ? kLeastHeavyValue : bodies::kLeastBodyBytes;
+    const std::size_t most = are_small ? bodies::kLeastBodyBytes : kMostHeavyValue;
+    load.value_bytes = least + random_.below(most - least);
     const std::uint64_t queued_seconds = 4 + random_.below(5);
-    load.writers = static_cast<std::uint32_t>(queued_seconds * rate / 8 / load.value_bytes);
+    load.writers = static_cast<std::uint32_t>(
+        std::min(queued_seconds * rate / 8 / load.value_bytes, kMostHeavyWriters));
     load.duration = random_.between(4s, 10s);
     load.deadline = run_.world.workload.deadline;
     run_.world.workload.other_requests += load.writers;

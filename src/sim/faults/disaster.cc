@@ -181,7 +181,13 @@ class Disaster {
     for (SiteId site = 0; site < sites(); ++site) {
       if (has_lost_quorum(site)) world_.disk_faults().note_lost(site);
     }
-    for (const SiteId site : gone_back_) world_.checker().site_went_back(site);
+    for (const SiteId site : gone_back_) {
+      world_.checker().site_went_back(site);
+      // Its leader may be convicted of two proposals, and this operator replaces no server.
+      for (const ServerId id : world_.cluster().servers_of(site)) {
+        world_.machine(id).hear_convicted(true);
+      }
+    }
   }
 
   void declare_unnoticeable_copies(SiteId site) {

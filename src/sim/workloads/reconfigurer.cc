@@ -81,7 +81,7 @@ void Reconfigurer::readmit(SiteId site) {
   }
   if (site_ == site) site_ = (site + 1) % static_cast<SiteId>(world_.config().sites.size());
   // A cluster that began with one site has no other clients.
-  SiteClients& own = world_.clients(site);
+  SiteClients& own = world_.clients(site_);
   const auto& sites = own.config().sites;
   if (site_ == site && site + 1 < sites.size() && site + 1 != own.watch().site()) {
     own.move_to({own.watch().chain(), sites[site + 1].name});
