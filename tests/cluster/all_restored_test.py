@@ -2,6 +2,7 @@
 
 import unittest
 
+from cluster_case import wait_for
 from site_loss_case import BOSTON, CHENNAI, SiteLossCase
 
 
@@ -26,7 +27,9 @@ class AllSites(SiteLossCase):
 
         self.start_from_copies("--restored")
         self.assertIn("a cluster with new keys", self.problem_with("the cluster has stopped"))
-        self.wait_for_advice("backup --snapshot DIR --allow-stale")
+        # A tick may have reached only one server before the kill. `status` then also offers its data.
+        wait_for("status advises a snapshot", lambda: self.printed_commands() - {"backup --data DIR"}
+                 == {"backup --snapshot DIR --allow-stale"})
         self.expect_no_write(BOSTON)
         self.assertIn("no working quorum", self.refusal(code=2))
         snapshot = self.directory / "rescue"

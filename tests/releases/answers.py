@@ -52,19 +52,23 @@ def summary(value: bytes) -> str:
     return f"{len(value)} bytes with SHA-256 {hashlib.sha256(value).hexdigest()}"
 
 
-def collection(redis: Redis, key: bytes) -> bytes:
-    """The type and the members of a key that holds no string."""
-    kind = redis.command("TYPE", key)
-    if kind == b"hash":
-        flat = redis.command("HGETALL", key)
-        members = sorted(zip(flat[::2], flat[1::2]))
-    elif kind == b"set":
-        members = sorted(redis.command("SMEMBERS", key))
-    elif kind == b"list":
-        members = redis.command("LRANGE", key, 0, -1)
-    else:
-        members = redis.command("ZRANGE", key, 0, -1, "WITHSCORES")
-    return b"%s %a" % (kind, members)
+def collections(redis: Redis, keys: list[bytes]) -> dict[bytes, bytes]:
+    """The type and the members of each key, of which none holds a string. Each linearizable read
+    costs the cluster a batch, unless it shares a pipeline."""
+    reads: dict[bytes, tuple[str, ...]] = {
+        b"hash": ("HGETALL",), b"set": ("SMEMBERS",), b"list": ("LRANGE", "0", "-1"),
+        b"zset": ("ZRANGE", "0", "-1", "WITHSCORES")}
+    kinds = redis.pipeline([("TYPE", key) for key in keys])
+    replies = redis.pipeline([(reads[kind][0], key, *reads[kind][1:])
+                              for key, kind in zip(keys, kinds)])
+    found = {}
+    for key, kind, members in zip(keys, kinds, replies):
+        if isinstance(members, ReplyError):
+            raise members
+        if kind == b"hash":
+            members = list(zip(members[::2], members[1::2]))
+        found[key] = b"%s %a" % (kind, sorted(members) if kind in (b"hash", b"set") else members)
+    return found
 
 
 def values(cluster: ReleaseCluster, site: int, database: str = "0") -> dict[str, str]:
@@ -83,12 +87,12 @@ def values(cluster: ReleaseCluster, site: int, database: str = "0") -> dict[str,
 
         keys = [key for key in wait_for(f"database {database} has keys", all_keys)
                 if not key.startswith(LOAD_PREFIX.encode())]
-        found: dict[str, str] = {}
+        found: dict[bytes, bytes] = {}
         for first in range(0, len(keys), 50):
             some = keys[first:first + 50]
-            for key, value in zip(some, redis.command("MGET", *some)):
-                found[repr(key)] = summary(collection(redis, key) if value is None else value)
-        return found
+            found.update(zip(some, redis.command("MGET", *some)))
+        found.update(collections(redis, [key for key, value in found.items() if value is None]))
+        return {repr(key): summary(value) for key, value in found.items()}
 
 
 def stored_values(cluster: ReleaseCluster, server: ServerId) -> dict[str, Optional[str]]:
@@ -108,8 +112,9 @@ def stored_values(cluster: ReleaseCluster, server: ServerId) -> dict[str, Option
 
 def deadlines(cluster: ReleaseCluster, site: int) -> dict[str, int]:
     with connect(cluster.gateway_ports[site], "inspector") as redis:
-        return {key.decode(): redis.command("PEXPIRETIME", key)
-                for key in redis.command("KEYS", f"{LEASE_PREFIX}*")}
+        keys = redis.command("KEYS", f"{LEASE_PREFIX}*")
+        times = redis.pipeline([("PEXPIRETIME", key) for key in keys])
+        return {key.decode(): time for key, time in zip(keys, times)}
 
 
 def permissions(cluster: ReleaseCluster) -> list[str]:
