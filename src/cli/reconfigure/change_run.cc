@@ -444,6 +444,23 @@ Status ChangeRun::await_next_epoch(const epochs::Proposal& proposal,
   return {};
 }
 
+// A change that follows at once would count a member as absent that is still entering the epoch.
+void ChangeRun::await_voters(const epochs::Proposal& proposal) {
+  std::vector<epochs::Member> members = proposal.next->members();
+  std::erase_if(members, [&](const auto& one) { return proposal.absent.contains(one.key); });
+  wire::ClientMessage question;
+  question.mutable_status_request()->set_id(1);
+  for (const auto end = Clock::now() + kPatienceWithMember; !has_passed(end);) {
+    for (const auto& [key, answer] : poll_.ask(members, question, kPatienceWithUnreachable)) {
+      const wire::StatusReply& status = answer.status_reply();
+      if (status.epoch() < proposal.next->number || !status.silent().empty()) continue;
+      std::erase_if(members, [&key](const auto& one) { return one.key == key; });
+    }
+    if (members.empty()) return;
+    std::this_thread::sleep_for(kPollPause);
+  }
+}
+
 Status ChangeRun::bring_into_force(epochs::Proposal proposal,
                                    std::optional<Clock::time_point> deadline) {
   auto ready = await_members(proposal, deadline);
@@ -452,8 +469,9 @@ Status ChangeRun::bring_into_force(epochs::Proposal proposal,
   process::remark("all servers are ready; switching to the new configuration\n");
   if (Status finished = finish(proposal, *ready); !finished) return finished;
   if (Status arrived = await_next_epoch(proposal, deadline); !arrived) return arrived;
-  const auto ordered = submit({});
-  return ordered ? Status() : ordered.error();
+  if (const auto ordered = submit({}); !ordered) return ordered.error();
+  await_voters(proposal);
+  return {};
 }
 
 }  // namespace steward::cli

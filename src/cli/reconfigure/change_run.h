@@ -81,6 +81,7 @@ class ChangeRun {
   Status finish(const epochs::Proposal& proposal, const wire::AllReady& ready);
   Status await_next_epoch(const epochs::Proposal& proposal,
                           std::optional<Clock::time_point> deadline);
+  void await_voters(const epochs::Proposal& proposal);
   void show(const epochs::Progress& progress);
 
   process::OwnClient own_;
