@@ -105,11 +105,12 @@ Status ChangeRun::survey() {
   std::string unreachable;
   for (const epochs::Member& member : now.members()) {
     const auto status = statuses_.find(member.id);
-    if (status == statuses_.end() || !status->second.silent().empty()) silent_.insert(member.key);
     if (status == statuses_.end()) {
+      silent_.insert(member.key);
       unreachable += (unreachable.empty() ? " " : ", ") + member.label();
       continue;
     }
+    if (!status->second.silent().empty()) silent_.insert(member.key);
     answering.insert(member.key);
     const wire::Quarantine& quarantine = status->second.quarantine();
     if (quarantine.awaits_founding()) unfounded.insert(member.id);

@@ -28,6 +28,11 @@ wire::AgreementMessage committed_body(Sequence n, const Chosen& chosen) {
   return body;
 }
 
+// `n` lies within the window of the Status.
+bool lacks_proposal(const wire::Status& status, Sequence n) {
+  return (status.proposed() >> (n - status.committed() - 1) & 1) == 0;
+}
+
 void show_checkpoint(PeerId peer, const wire::StableCheckpoint& certificate, Actions& actions) {
   wire::AgreementMessage body;
   *body.mutable_stable_checkpoint() = certificate;
@@ -98,31 +103,18 @@ Sequence Retransmission::resend_slots(const Message& message, bool may_repeat,
   std::size_t batches = 0;
   std::size_t bytes = 0;
   const auto& slots = log_.slots();
-  // The peer needs a snapshot, and batches that it cannot execute would only delay that.
-  const bool has_gap = (message.stops_at_gap || repeats_by_name_) &&
-                       status.committed() < log_.committed() &&
-                       !slots.contains(status.committed() + 1);
   Sequence unsent = 0;
+  const auto offer = [&unsent](Sequence n) { unsent = unsent == 0 ? n : unsent; };
   for (auto entry = slots.upper_bound(status.committed()); entry != slots.end(); ++entry) {
     const auto& [n, slot] = *entry;
-    const Sequence bit = n - status.committed() - 1;
-    if (bit >= limits::kStatusWindow) break;
+    if (n - status.committed() > limits::kStatusWindow) break;
     if (!slot.chosen) {
-      const bool with_proposal = (status.proposed() >> bit & 1) == 0;
-      const bool may_vote = n > log_.committed() && incarnations_.voting();
-      if (!may_vote) continue;
-      normal_case_.resend_votes(n, slot, with_proposal && may_repeat, peer, actions);
-      const bool has_proposal = view_.is_leader() && view_.is_filled(slot);
-      if (with_proposal && has_proposal && !may_repeat && !has_gap && unsent == 0) unsent = n;
+      if (resend_open_slot(message, n, may_repeat, actions)) offer(n);
       continue;
     }
-    // Peers with the same hole would otherwise give each other the batches behind it without end.
-    const bool is_behind_hole = n > std::max(log_.committed(), status.committed() + 1);
-    const bool is_useful = (status.proposed() >> bit & 1) == 0 &&
-                           n <= status.stable() + 2 * Sequence{options_.checkpoint_interval};
-    if (has_gap || (is_behind_hole && !is_useful && repeats_by_name_)) continue;
+    if (!is_of_use(message, n)) continue;
     if (!may_repeat) {
-      if (unsent == 0) unsent = n;
+      offer(n);
       continue;
     }
     bytes += slot.chosen->batch->encoded.size();
@@ -131,6 +123,34 @@ Sequence Retransmission::resend_slots(const Message& message, bool may_repeat,
     actions.sends.push_back({peer, committed_body(n, *slot.chosen), slot.chosen->batch, false});
   }
   return unsent;
+}
+
+// This returns true if it has left out a proposal that is to be offered.
+bool Retransmission::resend_open_slot(const Message& message, Sequence n, bool may_repeat,
+                                      Actions& actions) const {
+  if (n <= log_.committed() || !incarnations_.voting()) return false;
+  const Slot& slot = log_.slots().at(n);
+  const bool with_proposal = lacks_proposal(message.body.status(), n);
+  normal_case_.resend_votes(n, slot, with_proposal && may_repeat, message.from, actions);
+  const bool has_proposal = view_.is_leader() && view_.is_filled(slot);
+  return with_proposal && has_proposal && !may_repeat && !has_gap(message);
+}
+
+// The peer needs a snapshot, and batches that it cannot execute would only delay that.
+bool Retransmission::has_gap(const Message& message) const {
+  const Sequence theirs = message.body.status().committed();
+  return (message.stops_at_gap || repeats_by_name_) && theirs < log_.committed() &&
+         !log_.slots().contains(theirs + 1);
+}
+
+// Peers with the same hole must not give each other the batches behind it without end.
+bool Retransmission::is_of_use(const Message& message, Sequence n) const {
+  if (has_gap(message)) return false;
+  const wire::Status& status = message.body.status();
+  const bool is_behind_hole = n > std::max(log_.committed(), status.committed() + 1);
+  if (!is_behind_hole || !repeats_by_name_) return true;
+  return lacks_proposal(status, n) &&
+         n <= status.stable() + 2 * Sequence{options_.checkpoint_interval};
 }
 
 // This returns true if the leader site reports a proposal that never came. The leader may be alone

@@ -57,6 +57,10 @@ class Retransmission {
   // These two return the first batch that they have left unsent, or 0.
   Sequence answer(const Message& message, bool may_repeat, Actions& actions) const;
   Sequence resend_slots(const Message& message, bool may_repeat, Actions& actions) const;
+  bool resend_open_slot(const Message& message, Sequence n, bool may_repeat,
+                        Actions& actions) const;
+  bool has_gap(const Message& message) const;
+  bool is_of_use(const Message& message, Sequence n) const;
   bool misses_proposal(PeerId peer, const wire::Status& status) const;
 
   const Options& options_;

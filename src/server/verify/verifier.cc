@@ -48,6 +48,35 @@ Status check_lead(const wire::LeadRequest& request, const ClusterConfig& config,
   return bad_input("a request for the lead of a site or server that cannot lead");
 }
 
+Status check_client_frame(BytesView frame, bool is_client) {
+  if (!is_client && frame.size() > kMaxOfferBytes) return bad_input("too large for a guest");
+  if (frame.size() > limits::kMaxFrameBytes) return Error{ErrorCode::kTooLarge, "frame too large"};
+  return {};
+}
+
+Status check_sender(const CheckedUpdate& update, BytesView client) {
+  if (update.client != client) return bad_input("an update in another client's name");
+  // This is checked only here, because old logs have updates with anything in that field.
+  if (!update.origin.empty() && update.origin.size() != wire::kOriginBytes) {
+    return bad_input("an update whose origin does not have 16 bytes");
+  }
+  return {};
+}
+
+// Bounds a query or an inquiry.
+Status check_question(const wire::ClientMessage& message, BytesView frame) {
+  if (message.query().payload().size() > limits::kMaxUpdateBytes) {
+    return Error{ErrorCode::kTooLarge, "query too large"};
+  }
+  const bool has_too_many =
+      frame.size() > limits::kMaxInquiryBytes ||
+      std::cmp_greater(message.inquiry().updates_size(), limits::kMaxNamedUpdates);
+  if (message.has_inquiry() && has_too_many) {
+    return Error{ErrorCode::kTooLarge, "too many names of updates"};
+  }
+  return {};
+}
+
 }  // namespace
 
 wire::SignedHeader header_of(const wire::Envelope& envelope) {
@@ -364,7 +393,7 @@ Status Verifier::check_timeout(const wire::LmTimeout& timeout, Work& work) const
                           said.ParseFromString(header->body());
     if (confirms) expired.set_digest(said.digest());
     if (header->body() != expired.SerializeAsString()) return bad_input("a proof of another timer");
-    const Status status = check_header(*header, wire::KIND_TIMER_EXPIRED, work);
+    Status status = check_header(*header, wire::KIND_TIMER_EXPIRED, work);
     if (!status) return status;
     if (!signers.insert(header->server()).second) return bad_input("a timer proof twice");
   }
@@ -469,8 +498,7 @@ Status Verifier::check_gone(const wire::GoneRequest& request, BytesView client, 
 Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, BytesView frame,
                                                             Work& work) const {
   const bool is_client = keys_->is_client(client);
-  if (!is_client && frame.size() > kMaxOfferBytes) return bad_input("too large for a guest");
-  if (frame.size() > limits::kMaxFrameBytes) return Error{ErrorCode::kTooLarge, "frame too large"};
+  if (const Status fits = check_client_frame(frame, is_client); !fits) return fits.error();
   work.bytes += frame.size();
   // Anybody can be a guest, so its frame is bounded before it is parsed.
   if (!is_client && !wire::is_ours(wire::schema_of<wire::ClientMessage>(), frame)) {
@@ -493,25 +521,15 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   if (message->has_update()) {
     auto update = check_update(message->update().SerializeAsString(), work);
     if (!update) return update.error();
-    if (update->client != client) return bad_input("an update in another client's name");
-    // This is checked only here, because old logs have updates with anything in that field.
-    if (!update->origin.empty() && update->origin.size() != wire::kOriginBytes) {
-      return bad_input("an update whose origin does not have 16 bytes");
-    }
+    if (const Status own = check_sender(*update, client); !own) return own.error();
     return verified(std::move(*update));
   }
+  if (const Status fits = check_question(*message, frame); !fits) return fits.error();
   if (message->has_query()) {
-    if (message->query().payload().size() > limits::kMaxUpdateBytes) {
-      return Error{ErrorCode::kTooLarge, "query too large"};
-    }
     message->mutable_query()->set_client(Bytes(client));
     return verified(std::move(*message->mutable_query()));
   }
   if (message->has_inquiry()) {
-    if (frame.size() > limits::kMaxInquiryBytes ||
-        std::cmp_greater(message->inquiry().updates_size(), limits::kMaxNamedUpdates)) {
-      return Error{ErrorCode::kTooLarge, "too many names of updates"};
-    }
     message->mutable_inquiry()->set_client(Bytes(client));
     return verified(std::move(*message->mutable_inquiry()));
   }

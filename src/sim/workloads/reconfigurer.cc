@@ -41,6 +41,11 @@ void raise_to_valid_limits(ClusterConfig& config) {
       std::max({timeouts.view_change, 2 * timeouts.status_interval, timeouts.idle_status_interval});
 }
 
+// An operator whom no site has answered in time waits longer, since the cluster may only be slow.
+Duration patience_after(std::uint32_t timeouts, SiteId sites) {
+  return timeouts < sites ? kPatienceWithSite : exemptions::kLongestPatienceWithSite;
+}
+
 }  // namespace
 
 Reconfigurer::Reconfigurer(World& world, Random random) : world_(world), random_(random) { tick(); }
@@ -120,15 +125,13 @@ void Reconfigurer::order(const wire::ChangeStep& step, Then then, std::uint32_t 
   world_.clients(site_).reconfigure(signed_here(step).SerializeAsString(), done);
   const auto sites = static_cast<SiteId>(world_.config().sites.size());
   if (sites == 1) return;
-  // An operator whom no site has answered in time waits longer, since the cluster may only be slow.
-  const Duration patience =
-      timeouts < sites ? kPatienceWithSite : exemptions::kLongestPatienceWithSite;
-  world_.after(patience, [this, step, then = std::move(then), attempt, sites, timeouts] {
-    if (attempt != attempt_) return;
-    probe<"operator tries another site">();
-    site_ = (site_ + 1) % sites;
-    order(step, then, timeouts + 1);
-  });
+  world_.after(patience_after(timeouts, sites),
+               [this, step, then = std::move(then), attempt, sites, timeouts] {
+                 if (attempt != attempt_) return;
+                 probe<"operator tries another site">();
+                 site_ = (site_ + 1) % sites;
+                 order(step, then, timeouts + 1);
+               });
 }
 
 // One of several operators can send only its own signature.

@@ -11,6 +11,7 @@ void ForwardInquiries::ask(SiteId leader_site, const std::vector<site::UpdateKey
   std::vector<wire::Inquiry> inquiries;
   for (const site::UpdateKey& key : keys) wire::add_name(inquiries, key.client, name_of(key, 0));
   std::vector<ServerId> servers;
+  servers.reserve(epoch_.servers_of(leader_site));
   for (ServerIndex server = 0; server < epoch_.servers_of(leader_site); ++server) {
     servers.push_back({leader_site, server});
   }
@@ -26,13 +27,8 @@ void ForwardInquiries::ask(SiteId leader_site, const std::vector<site::UpdateKey
   }
 }
 
-std::map<site::UpdateKey, ForwardInquiries::Verdict> ForwardInquiries::on_answer(
-    ServerId from, const wire::Holdings& holdings) {
-  const auto found = open_.find(holdings.id());
-  if (found == open_.end() || found->second.site != from.site) return {};
-  Open& open = found->second;
-  if (!open.answered.insert(from.server).second) return {};
-  const Quorums quorums = epoch_.cluster.sites[from.site].quorums();
+void ForwardInquiries::note_denials(Open& open, ServerId from, const wire::Holdings& holdings,
+                                    const Quorums& quorums) {
   for (const auto* names : {&holdings.unknown(), &holdings.full()}) {
     for (const wire::UpdateName& name : *names) {
       const auto update = open.updates.find(key_of(holdings.client(), name));
@@ -42,6 +38,16 @@ std::map<site::UpdateKey, ForwardInquiries::Verdict> ForwardInquiries::on_answer
       if (asks && askers.size() <= quorums.faults) askers.push_back(from);
     }
   }
+}
+
+std::map<site::UpdateKey, ForwardInquiries::Verdict> ForwardInquiries::on_answer(
+    ServerId from, const wire::Holdings& holdings) {
+  const auto found = open_.find(holdings.id());
+  if (found == open_.end() || found->second.site != from.site) return {};
+  Open& open = found->second;
+  if (!open.answered.insert(from.server).second) return {};
+  const Quorums quorums = epoch_.cluster.sites[from.site].quorums();
+  note_denials(open, from, holdings, quorums);
   std::map<site::UpdateKey, Verdict> verdicts;
   for (const auto& [key, denials] : open.updates) {
     // A holder that only crashes may also be cut off from its site, so it needs f others too.

@@ -45,6 +45,9 @@ class ForwardInquiries {
     std::map<site::UpdateKey, Denials> updates;  // that are not yet confirmed
   };
 
+  static void note_denials(Open& open, ServerId from, const wire::Holdings& holdings,
+                           const Quorums& quorums);
+
   const EpochConfig& epoch_;
   step::Outbox& box_;
   std::uint64_t inquiries_ = 0;

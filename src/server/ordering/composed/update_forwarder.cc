@@ -239,7 +239,7 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
     if (!one.late) continue;
     ++already_late;
     late_clients.insert(key.client);
-    is_work_expected = is_work_expected || is_awaited(key, one);
+    is_work_expected |= is_awaited(key, one);
   }
   std::vector<verify::CheckedUpdate> late;
   for (auto& [key, one] : kept_) {
@@ -257,7 +257,7 @@ std::vector<verify::CheckedUpdate> UpdateForwarder::mark_late(Duration extra_del
     if (one.late || !has_place) continue;
     if (is_early) probe<"update is late before the delay of slow links has passed">();
     one.late = true;
-    is_work_expected = is_work_expected || is_awaited(key, one);
+    is_work_expected |= is_awaited(key, one);
     late.push_back(one.update);
   }
   return late;
