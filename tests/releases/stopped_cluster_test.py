@@ -149,7 +149,9 @@ class Recovery(StoppedCase):
 
 class StewardRecovery(StoppedCase):
     def test_the_site_is_readmitted(self):
+        self.start_first(dict.fromkeys(self.cluster.servers_of(LOST_SITE), "empty"))
         self.start_others()
+        self.declare_site_gone()
         self.readmit_site()
         self.check_upgraded(epoch=1)
 
