@@ -158,7 +158,9 @@ class SiteLossCase(ClusterCase):
 
     def run_printed_command(self) -> None:
         self.wait_for_advice(READMIT_BOSTON)
-        self.assertEqual(self.cluster.health()[1]["sites_to_readmit"], [BOSTON])
+        # The advice is withdrawn while a restarted site of the quorum catches up.
+        wait_for("JSON names the site",
+                 lambda: self.cluster.health()[1]["sites_to_readmit"] == [BOSTON])
         self.assertIn("Site boston has caught up, and votes.", self.follow_status(READMIT_BOSTON))
 
     def bring_boston_back(self) -> None:

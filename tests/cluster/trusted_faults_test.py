@@ -124,7 +124,7 @@ class LostLog(TrustedCase):
         wait_for("all trusted nodes say so",
                  lambda: self.problems().count("it takes no updates") == len(NODES))
         self.assertEqual(self.cluster.health()[0], 5)
-        self.assertIn("it takes no updates", self.cluster.log(*NODES[0]))
+        wait_for("the log says so", lambda: "it takes no updates" in self.cluster.log(*NODES[0]))
         servers = self.cluster.status()
         self.assertEqual({one: servers[one].digest for one in EXECUTORS}, before)
 

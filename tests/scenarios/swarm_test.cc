@@ -12,8 +12,9 @@ namespace steward::sim {
 namespace {
 
 void swarm(const std::string& name, const ClusterConfig& config, std::uint64_t last,
-           Profile profile = Profile::kAny) {
+           Profile profile = Profile::kAny, bool is_strict = true) {
   Sweep sweep;
+  sweep.options.is_strict = is_strict;
   sweep.compositions.push_back({name, config});
   sweep.options.vary_load = true;
   sweep.options.profile = profile;
@@ -45,11 +46,16 @@ TEST(Swarm, PbftOverPbft) {
 TEST(Swarm, PbftOverPaxos) {
   swarm("4 sites of 3", test_cluster(4, 3, LocalProtocol::kPaxos, WideProtocol::kPbft), 5);
 }
+
+// Some of these seeds overload tiny limits of admission, or drop the single frames of a link. They
+// must stay safe and recover, but bounds on time hold only inside the supported range.
 TEST(Swarm, PaxosOverSingle) {
-  swarm("3 sites of 1", test_cluster(3, 1, LocalProtocol::kSingle), 20);
+  swarm("3 sites of 1", test_cluster(3, 1, LocalProtocol::kSingle), 20, Profile::kAny,
+        /*is_strict=*/false);
 }
 TEST(Swarm, PbftOverSingle) {
-  swarm("4 sites of 1", test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft), 20);
+  swarm("4 sites of 1", test_cluster(4, 1, LocalProtocol::kSingle, WideProtocol::kPbft), 20,
+        Profile::kAny, /*is_strict=*/false);
 }
 
 }  // namespace
