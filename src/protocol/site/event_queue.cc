@@ -78,7 +78,7 @@ bool EventQueue::add_update(const UpdateKey& key, Bytes signed_update) {
   return true;
 }
 
-void EventQueue::hurry_update(const UpdateKey& key, Bytes signed_update, ServerIndex by) {
+void EventQueue::hurry_update(const UpdateKey& key, std::optional<Bytes> version, ServerIndex by) {
   ClientQueue& client = clients_[key.client];
   const auto first_undemanded = [&client] {
     return std::ranges::find_if(client.waiting, [](const auto& one) { return !one.demanded_by; });
@@ -88,20 +88,21 @@ void EventQueue::hurry_update(const UpdateKey& key, Bytes signed_update, ServerI
   const auto is_of_sender = [by](const QueuedUpdate& one) { return one.demanded_by == by; };
   const auto demanded = std::count_if(client.waiting.begin(), first_undemanded(), is_of_sender);
   if (static_cast<std::size_t>(demanded) >= kOldest) {
-    add_update(key, std::move(signed_update));
+    if (version) add_update(key, std::move(*version));
     return;
   }
   if (here != client.waiting.end()) {
-    take_out(client, here);
+    Bytes waiting = take_out(client, here);
+    if (!version) version = std::move(waiting);
     known_updates_.erase(key);
   }
-  if (known_updates_.contains(key)) return;  // drawn already
-  while (!client.waiting.empty() && !fits(client, signed_update.size())) {
+  if (!version || known_updates_.contains(key)) return;  // drawn already
+  while (!client.waiting.empty() && !fits(client, version->size())) {
     if (client.waiting.back().demanded_by.value_or(by) != by) return;
     known_updates_.erase(client.waiting.back().key);
     take_out(client, std::prev(client.waiting.end()));
   }
-  if (!add_update(key, std::move(signed_update))) return;
+  if (!add_update(key, std::move(*version))) return;
   const auto place = first_undemanded();
   client.waiting.back().demanded_by = by;
   std::rotate(place, std::prev(client.waiting.end()), client.waiting.end());

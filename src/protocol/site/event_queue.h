@@ -46,7 +46,8 @@ class EventQueue {
   // Server `by` demands this update of the leader. It goes before all others of its client that
   // nobody has demanded, and takes the place of the newest if the queue is full. Each server may
   // demand kOldest updates of a client at a time, so that none can displace the demands of others.
-  void hurry_update(const UpdateKey& key, Bytes signed_update, ServerIndex by);
+  // Without a `version`, it demands the one that waits.
+  void hurry_update(const UpdateKey& key, std::optional<Bytes> version, ServerIndex by);
   bool add_site_data(std::shared_ptr<const wire::SiteData> data);
   bool add_timeout(wire::LmTimeout timeout);
   // A message or an order of a key renewal, as an encoded LmEvent. False when one is known for

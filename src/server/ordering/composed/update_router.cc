@@ -92,7 +92,7 @@ void UpdateRouter::answer(ServerId from, const wire::Inquiry& inquiry, bool is_d
     if (const Bytes* waiting = is_new ? queue_.waiting_update(key) : nullptr) {
       // A faulty client may have given the peer a smaller version, which that expects sooner.
       if (waiting->size() > name.bytes()) return true;
-      queue_.hurry_update(key, *waiting, from.server);
+      queue_.hurry_update(key, std::nullopt, from.server);
     }
     return where(key) < Place::kQueued && !order_.settled(key);
   };
