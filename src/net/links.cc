@@ -84,7 +84,7 @@ class Links::Impl final : private Listener::Owner {
         asker_(context_, {options_.seed, true, callbacks_.on_answer}) {}
 
   Status start();
-  bool poll(bool may_wait);
+  bool poll(Deadline wait_until);
   bool has_output() const { return has_output_; }
   void stop_polling() { context_.stop(); }
   void send(ServerId to, FramePtr frame);
@@ -161,8 +161,8 @@ Status Links::Impl::start() {
 }
 
 // The timer of call_peers() is always pending, so the context never runs out of work.
-bool Links::Impl::poll(bool may_wait) {
-  if (may_wait) context_.run_one();
+bool Links::Impl::poll(Deadline wait_until) {
+  if (wait_until != kNoWait) context_.run_one_until(wait_until);
   const auto end = std::chrono::steady_clock::now() + kLongestPoll;
   while (context_.poll_one() > 0) {
     if (std::chrono::steady_clock::now() >= end) return true;
@@ -408,7 +408,7 @@ Result<std::unique_ptr<Links>> Links::start(LinksOptions options, LinksCallbacks
   return std::unique_ptr<Links>(new Links(std::move(impl)));
 }
 
-bool Links::poll(bool may_wait) { return impl_->poll(may_wait); }
+bool Links::poll(Deadline wait_until) { return impl_->poll(wait_until); }
 bool Links::has_output() const { return impl_->has_output(); }
 void Links::stop_polling() { impl_->stop_polling(); }
 

@@ -152,7 +152,7 @@ class Links final : public Pollable {
   Links(const Links&) = delete;
   Links& operator=(const Links&) = delete;
 
-  bool poll(bool may_wait) override;
+  bool poll(Deadline wait_until) override;
   bool has_output() const override;
   void stop_polling() override;
 

@@ -25,7 +25,7 @@ class PollingThread {
   explicit PollingThread(Pollable& network)
       : thread_([&network](const std::stop_token& stop) {
           const std::stop_callback on_stop(stop, [&network] { network.stop_polling(); });
-          while (!stop.stop_requested()) network.poll(true);
+          while (!stop.stop_requested()) network.poll(Pollable::Deadline::max());
         }) {}
 
  private:

@@ -6,11 +6,17 @@
 namespace steward::runtime {
 namespace {
 
-// Work may wait this long for a busy thread. It is more than a sync takes on a fast disk.
-constexpr Duration kPatience = 2ms;
+// A task that takes longer is slow. This is more than a sync takes on a fast disk.
+constexpr Duration kSlowTask = 2ms;
+// Work may wait so long for a busy thread. Without a spare processor, another would only displace
+// it.
+constexpr Duration kPatience = kSlowTask;
+constexpr Duration kCrowdedPatience = 25ms;
 // The watcher looks this often while tasks run. Each look costs a wake-up.
 constexpr Duration kWatchInterval = 8ms;
-constexpr Duration kLongestSleep = 60s;
+constexpr Duration kCrowdedWatchInterval = 50ms;
+// An idle watcher must still ring the alarms of a poll that hangs.
+constexpr Duration kLongestSleep = 1s;
 constexpr int kTasksInAverage = 8;
 
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables)
@@ -35,7 +41,7 @@ void ThreadTeam::Queue::set_alarm(Clock::time_point at, Task task) {
   Lock lock(team_.mutex_);
   if (is_stopped_) return;
   alarm_ = {std::move(task), at};
-  team_.keep_watch(at);
+  if (team_.sleeps_through(at)) team_.keep_watch(at);
   team_.unlock_and_wake(lock);
 }
 
@@ -100,9 +106,11 @@ void ThreadTeam::work() {
 // What a task has sent leaves before the next task begins, because that one may wait for the disk.
 bool ThreadTeam::take_turn(Lock& lock) {
   const Clock::time_point now = Clock::now();
+  crowding_.look(now);
   ring_alarms(now);
   Queue* next = next_queue();
-  if (!is_polling_ && (next == nullptr || network_->has_output() || is_network_overdue(now))) {
+  if (!is_polling_ &&
+      (next == nullptr || network_->has_output() || now - polled_at_ >= kSlowTask)) {
     if (is_task_overdue(now)) call_thread();
     poll(lock, next == nullptr);
     // Otherwise a busy network would keep this thread from the task.
@@ -117,13 +125,15 @@ bool ThreadTeam::take_turn(Lock& lock) {
 void ThreadTeam::poll(Lock& lock, bool may_wait) {
   is_polling_ = true;
   ++polls_;
+  const Clock::time_point until = may_wait ? next_alarm() : net::Pollable::kNoWait;
+  polls_until_ = until;
   keep_watch(Clock::time_point::max());
   unlock_and_wake(lock);
-  const bool has_more = network_->poll(may_wait);
+  const bool has_more = network_->poll(until);
   lock.lock();
   is_polling_ = false;
   polled_at_ = Clock::now();
-  if (has_more && next_queue() != nullptr) call_thread();
+  if (has_more && next_queue() != nullptr && !crowding_.is_crowded()) call_thread();
 }
 
 void ThreadTeam::run(Lock& lock, Queue& queue, Clock::time_point now) {
@@ -133,8 +143,8 @@ void ThreadTeam::run(Lock& lock, Queue& queue, Clock::time_point now) {
   queue.running_.push_back(number);
   has_begun_task_ = true;
   const bool leaves_work = !is_polling_ || next_queue() != nullptr;
-  if (is_task_overdue(now) || (leaves_work && queue.usual_length_ >= kPatience)) call_thread();
-  keep_watch(now + 2 * kWatchInterval);
+  if (is_task_overdue(now) || (leaves_work && queue.usual_length_ >= kSlowTask)) call_thread();
+  keep_watch(now + 2 * watch_interval());
   unlock_and_wake(lock);
   std::exchange(task, nullptr)();
   const Clock::duration length = Clock::now() - now;
@@ -157,13 +167,13 @@ void ThreadTeam::rest(Lock& lock) {
   }
 }
 
-// It waits once, and returns whether work is overdue. In an idle server it waits only for alarms.
+// It waits once, and returns whether work is overdue. In an idle server it looks rarely.
 bool ThreadTeam::watch(Lock& lock) {
   const bool is_busy =
       std::exchange(has_begun_task_, false) ||
       std::ranges::any_of(queues_, [](const Queue* queue) { return !queue->running_.empty(); });
-  Clock::time_point until = Clock::now() + (is_busy ? kWatchInterval : kLongestSleep);
-  for (const Queue* queue : queues_) until = std::min(until, queue->alarm_.since);
+  Clock::time_point until = Clock::now() + (is_busy ? watch_interval() : kLongestSleep);
+  if (sleeps_through(next_alarm())) until = std::min(until, next_alarm());
   watcher_wakes_at_ = until;
   watcher_.wait_until(lock, until);
   watcher_wakes_at_.reset();
@@ -211,6 +221,18 @@ bool ThreadTeam::ring_alarms(Clock::time_point now) {
   return has_rung;
 }
 
+ThreadTeam::Clock::time_point ThreadTeam::next_alarm() const {
+  Clock::time_point next = Clock::time_point::max();
+  for (const Queue* queue : queues_) next = std::min(next, queue->alarm_.since);
+  return next;
+}
+
+// The polling thread waits for the alarms that were set before its poll, and the watcher for
+// others.
+bool ThreadTeam::sleeps_through(Clock::time_point alarm) const {
+  return is_polling_ && alarm < polls_until_;
+}
+
 // Of the queues that may begin a task, it returns the one whose first task is the oldest.
 ThreadTeam::Queue* ThreadTeam::next_queue() const {
   Queue* next = nullptr;
@@ -225,11 +247,19 @@ ThreadTeam::Queue* ThreadTeam::next_queue() const {
 
 bool ThreadTeam::is_task_overdue(Clock::time_point now) const {
   const Queue* next = next_queue();
-  return next != nullptr && now - next->entries_.front().since >= kPatience;
+  return next != nullptr && now - next->entries_.front().since >= patience();
 }
 
 bool ThreadTeam::is_network_overdue(Clock::time_point now) const {
-  return !is_polling_ && now - polled_at_ >= kPatience;
+  return !is_polling_ && now - polled_at_ >= patience();
+}
+
+Duration ThreadTeam::patience() const {
+  return crowding_.is_crowded() ? kCrowdedPatience : kPatience;
+}
+
+Duration ThreadTeam::watch_interval() const {
+  return crowding_.is_crowded() ? kCrowdedWatchInterval : kWatchInterval;
 }
 
 }  // namespace steward::runtime

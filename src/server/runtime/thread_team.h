@@ -5,7 +5,8 @@
 // when it posts a task, and runs that task itself afterwards. It calls a second thread only if work
 // has been waiting, or before a task from a queue whose recent tasks were long. One idle thread,
 // the watcher, steps in when a task takes unexpectedly long, so that such a task delays only its
-// own queue for more than a few milliseconds.
+// own queue for long. Both wait longer while the machine has no processor to spare. The polling
+// thread also waits for the next alarm.
 //
 // All methods are thread-safe, unless they say otherwise.
 #pragma once
@@ -19,10 +20,12 @@
 #include <mutex>
 #include <optional>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "common/time.h"
 #include "net/pollable.h"
+#include "server/runtime/crowding.h"
 
 namespace steward::runtime {
 
@@ -72,7 +75,7 @@ class ThreadTeam {
     bool is_stopped_ = false;
   };
 
-  ThreadTeam() = default;
+  explicit ThreadTeam(Crowding crowding = Crowding()) : crowding_(std::move(crowding)) {}
   ~ThreadTeam();  // It stops the team.
   ThreadTeam(const ThreadTeam&) = delete;
   ThreadTeam& operator=(const ThreadTeam&) = delete;
@@ -101,18 +104,24 @@ class ThreadTeam {
   void keep_watch(Clock::time_point until);
   void unlock_and_wake(Lock& lock);
   bool ring_alarms(Clock::time_point now);
+  Clock::time_point next_alarm() const;
+  bool sleeps_through(Clock::time_point alarm) const;
   Queue* next_queue() const;
   bool is_task_overdue(Clock::time_point now) const;
   bool is_network_overdue(Clock::time_point now) const;
+  Duration patience() const;
+  Duration watch_interval() const;
 
   std::vector<Queue*> queues_;
   net::Pollable* network_ = nullptr;
   std::vector<std::thread> threads_;
 
   mutable std::mutex mutex_;  // It guards what follows.
+  Crowding crowding_;
   bool is_stopping_ = false;
   bool is_polling_ = false;
   std::uint64_t polls_ = 0;
+  Clock::time_point polls_until_;  // The running poll waits at most so long.
   Clock::time_point polled_at_;
   bool is_called_ = false;  // An idle thread is wanted, and none has come yet.
   std::size_t sleeping_ = 0;

@@ -180,6 +180,53 @@ TEST_F(ThreadTeamTest, TimersFireInOrderUnlessTheyAreCancelledOrMoved) {
   EXPECT_EQ(fired_, (std::vector<ProtocolLoop::TimerId>{4, 1}));
 }
 
+// The poll began without a deadline, so the watcher has to ring this alarm.
+TEST_F(ThreadTeamTest, AnAlarmRingsAlthoughAnotherThreadIsPolling) {
+  loop_.post([this] {
+    std::this_thread::sleep_for(200ms);
+    loop_.set_timer(1, 200ms);
+  });
+  EXPECT_TRUE(done_.take());
+}
+
+TEST(Crowding, FollowsTheShareOfForcedSwitchesInEachPeriod) {
+  Crowding::Switches switches;
+  Crowding crowding([&switches] { return switches; });
+  auto now = ThreadTeam::Clock::now();
+  const auto is_crowded_after = [&](Duration time, std::int64_t forced) {
+    switches = {switches.voluntary + 100, switches.forced + forced};
+    crowding.look(now += time);
+    return crowding.is_crowded();
+  };
+  EXPECT_FALSE(is_crowded_after(Crowding::kPeriod, 2));
+  EXPECT_FALSE(is_crowded_after(Crowding::kPeriod / 2, 20));
+  EXPECT_TRUE(is_crowded_after(Crowding::kPeriod / 2, 20));
+  EXPECT_FALSE(is_crowded_after(Crowding::kPeriod, 2));
+}
+
+TEST(Crowding, ABlockedDiskStillDoesNotStopTheNetwork) {
+  Signal events;
+  std::promise<void> release;
+  const std::future<void> released = release.get_future();
+  FakeNetwork network;
+  int forced = 0;
+  ThreadTeam team{Crowding([&forced] { return Crowding::Switches{0, ++forced}; })};
+  ThreadTeam::Queue disk(team, 1);
+  team.start(network);
+  std::this_thread::sleep_for(100ms);
+  network.arrive([&] {
+    disk.post([&] {
+      events.give();
+      released.wait();
+    });
+  });
+  EXPECT_TRUE(events.take());
+  network.arrive([&] { events.give(); });
+  EXPECT_TRUE(events.take());
+  release.set_value();
+  team.stop();
+}
+
 TEST_F(ThreadTeamTest, AQueueShowsItsRunningTaskAndStopsAfterIt) {
   bool has_run_next = false;
   EXPECT_FALSE(loop_.running_task());

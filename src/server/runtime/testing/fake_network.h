@@ -19,9 +19,11 @@ class FakeNetwork final : public net::Pollable {
   void arrive(Event event) { add(std::move(event), false); }
   void send(Event event) { add(std::move(event), true); }
 
-  bool poll(bool may_wait) override {
+  bool poll(Deadline wait_until) override {
     std::unique_lock lock(mutex_);
-    changed_.wait(lock, [&] { return !may_wait || is_stopped_ || !events_.empty(); });
+    if (wait_until != kNoWait) {
+      changed_.wait_until(lock, wait_until, [this] { return is_stopped_ || !events_.empty(); });
+    }
     const std::vector<Event> events = std::exchange(events_, {});
     has_output_ = false;
     lock.unlock();
