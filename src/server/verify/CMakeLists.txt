@@ -1,7 +1,7 @@
 steward_library(verify
   SOURCES ballot.cc verifier.cc verifier_agreement.cc verifier_hierarchy.cc verifier_keys.cc
     verifier_rules.cc verifier_trusted.cc renewal_step.cc
-    verifier_views.cc verifier_wide.cc
+    verifier_updates.cc verifier_views.cc verifier_wide.cc
   DEPS steward_step steward_hierarchy HEADERS wire JOINED)
 steward_test(verify
   SOURCES verifier_limits_test.cc verifier_rules_test.cc verifier_test.cc

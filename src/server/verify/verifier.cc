@@ -6,11 +6,9 @@
 #include <set>
 #include <type_traits>
 
-#include "common/features.h"
 #include "common/probe.h"
 #include "protocol/site/site_vote.h"
 #include "server/verify/chain_offer.h"
-#include "server/verify/renewal_step.h"
 #include "server/verify/verifier_parts.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
@@ -403,80 +401,18 @@ Status Verifier::check_timeout(const wire::LmTimeout& timeout, Work& work) const
   return {};
 }
 
-Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work) const {
-  if (encoded.size() > limits::kMaxUpdateBytes) {
-    return Error{ErrorCode::kTooLarge, "update too large"};
+Status Verifier::check_client_signature(const wire::SignedUpdate& update, const Bytes& client,
+                                        Work& work) const {
+  work.bytes += update.ByteSizeLong();
+  const Bytes statement = wire::client_statement(domain_, update.update());
+  const crypto::Digest digest = crypto::sha256_parts({statement, update.signature()});
+  if (cache_->contains(digest)) return {};
+  ++work.server_signatures;
+  if (!keys_->signatures->verify(client, statement, update.signature())) {
+    return bad_input("a client's signature does not hold");
   }
-  auto outer = read_any<wire::SignedUpdate>(encoded, "update");
-  if (!outer) return outer.error();
-  auto update = read_any<wire::Update>(outer->update(), "update");
-  if (!update) return update.error();
-  const bool is_from_server = !keys_->is_client(update->client());
-  const bool renews = is_from_server && update->session() == wire::kRenewalSession;
-  if (is_from_server) {
-    const Status sound =
-        renews ? check_renewal_step(*update, outer->update(), config_, *keys_, domain_)
-               : check_clock_report(*update, outer->update());
-    if (!sound) return sound.error();
-  }
-  // Of others it is an update like any other, as to the first release, which may have ordered some.
-  if (wire::raises_rules(*update) && keys_->is_operator(update->client())) {
-    // The payload names an epoch. Execution ignores a raise of another one, whatever its version.
-    const Bytes& epoch = update->payload();
-    const bool good = epoch == keys_->epoch_id ? Rules(update->raise_rules()).is_known()
-                                               : epoch.size() <= keys_->epoch_id.size();
-    if (!good) return bad_input("an order of rules that are not known here");
-  }
-  work.bytes += encoded.size();
-  const Bytes statement = wire::client_statement(domain_, outer->update());
-  const crypto::Digest digest = crypto::sha256_parts({statement, outer->signature()});
-  if (!cache_->contains(digest)) {
-    ++work.server_signatures;
-    if (!keys_->signatures->verify(update->client(), statement, outer->signature())) {
-      return bad_input("a client's signature does not hold");
-    }
-    cache_->add(digest);
-  }
-  // Kept and passed on is what the client signed, and nothing that others put beside it.
-  wire::SignedUpdate known;
-  known.mutable_update()->swap(*outer->mutable_update());
-  known.mutable_signature()->swap(*outer->mutable_signature());
-  return CheckedUpdate{update->client(),
-                       update->session(),
-                       update->timestamp(),
-                       known.SerializeAsString(),
-                       update->origin().substr(0, wire::kOriginBytes + 1),
-                       update->restores() && keys_->is_operator(update->client()),
-                       is_from_server && !renews,
-                       renews};
-}
-
-// A server's updates have no payload, so a compromised one cannot write to the service.
-Status Verifier::check_clock_report(const wire::Update& update, BytesView encoded) const {
-  const auto server = keys_->find_server(update.client());
-  if (!server || !config_.sites[server->site].holds_state(server->server)) {
-    return bad_input("an update of an unknown client");
-  }
-  wire::Update usual =
-      wire::clock_report(update.client(), update.session(), update.timestamp(), update.clock_ms());
-  // Servers raise the version to that of their release. No release before 0.6 did so.
-  constexpr Rules kFirstRaisedByServers(10);
-  if (const Rules named(update.raise_rules());
-      named.is_known() && named.includes(kFirstRaisedByServers)) {
-    usual.set_raise_rules(named.number());
-  }
-  const bool is_sound = encoded == usual.SerializeAsString() &&
-                        update.session() <= wire::kClockSessions && update.clock_ms() > 0 &&
-                        update.clock_ms() <= kLatestTime;
-  return is_sound ? Status() : bad_input("an update of a server that is no clock report");
-}
-
-// What is proposed gets stored and sent on as it is, so nothing may stand beside the client's
-// bytes.
-Status Verifier::check_proposed_update(BytesView encoded, Work& work) const {
-  const auto update = check_update(encoded, work);
-  if (!update) return update.error();
-  return update->encoded == encoded ? Status() : bad_input("an update in an unusual encoding");
+  cache_->add(digest);
+  return {};
 }
 
 Status Verifier::check_gone(const wire::GoneRequest& request, BytesView client, Work& work) const {

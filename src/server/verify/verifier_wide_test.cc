@@ -235,8 +235,37 @@ TEST_F(WidePbft, BoundsTheNamesOfLateUpdates) {
 
 class WidePaxos : public VerifierTest {
  protected:
-  WidePaxos() : VerifierTest(WideProtocol::kPaxos) {}
+  explicit WidePaxos(LocalProtocol local = LocalProtocol::kPbft)
+      : VerifierTest(WideProtocol::kPaxos, local) {}
+
+  // Site 1 sends an update that names `signer`, but has a wrong signature.
+  std::string refusal_of_forgery(const char* kind, const crypto::Signer& signer) {
+    wire::SignedUpdate forged;
+    EXPECT_TRUE(forged.ParseFromString(test::signed_update(keys_, signer, 1, 1, "payload")));
+    forged.set_signature("signature");
+    const wire::BatchPtr batch = wire::make_batch({forged.SerializeAsString()});
+    return site_refusal(site_data(1, {leaf(1, vote(kind, batch->digest), batch)}));
+  }
+
+  const std::string forged_ = "a client's signature does not hold";
 };
+
+class WidePaxosOverPaxos : public WidePaxos {
+ protected:
+  WidePaxosOverPaxos() : WidePaxos(LocalProtocol::kPaxos) {}
+};
+
+TEST_F(WidePaxos, OnlyAProposalVouchesForClientsAndNeverForOperators) {
+  EXPECT_EQ(refusal_of_forgery("proposal", *keys_.other_client), "accepted");
+  EXPECT_EQ(refusal_of_forgery("committed", *keys_.other_client), forged_);
+  std::const_pointer_cast<crypto::KeyDirectory>(keys_.directory)->operators = {
+      keys_.client->public_key()};
+  EXPECT_EQ(refusal_of_forgery("proposal", *keys_.client), forged_);
+}
+
+TEST_F(WidePaxosOverPaxos, ASiteThatOneServerCanSpeakForVouchesForNobody) {
+  EXPECT_EQ(refusal_of_forgery("proposal", *keys_.other_client), forged_);
+}
 
 TEST_F(WidePaxos, NothingIsProven) {
   wire::AgreementMessage body;
