@@ -33,6 +33,8 @@ struct CoreBounds {
   // The cores have the newest cluster version, under which nobody may stay alone in a later view.
   // This needs `retransmits`. Otherwise a peer may leave alone, which allows more schedules.
   bool leaves_jointly = false;
+  // The PBFT cores reserve sequence numbers, and release them at a restart that loses no power.
+  bool reserves = false;
   unsigned kinds = kLossyRounds | kCommonRestarts;
   unsigned faults = 1;
 
@@ -59,6 +61,7 @@ enum CorePremise : unsigned {
   kBatchRetransmitted = 1U << 9U,
   kRecovery = 1U << 10U,
   kVoteAfterLostDisk = 1U << 11U,
+  kVoteForgotten = 1U << 12U,
 };
 
 }  // namespace steward::schedules

@@ -25,6 +25,10 @@ void append_entries(Bytes& out, const Map& entries) {
   }
 }
 
+bool is_vote(const HostState::Disk::value_type& entry) {
+  return entry.first.second == agreement::kProposedRecord;
+}
+
 // Returns the message as a verifier passes it on. The signatures are empty, as nobody forges any.
 agreement::Message as_verified(agreement::PeerId from, const agreement::Send& send, bool signs) {
   wire::SignedHeader header;
@@ -72,6 +76,7 @@ agreement::Options CoreHost::options() const {
   options.view_change_timeout = options.view_change_cap = 1s;
   options.status_interval = options.idle_status_interval = bounds_.retransmits ? 100ms : 0ms;
   options.reliable = options.asks_first = bounds_.among_sites;
+  options.may_reserve = bounds_.reserves;
   options.voting = state_.is_voting;
   if (const auto& loss = state_.loss) {
     if (loss->peer == self_) options.since = kSinceLoss;
@@ -91,6 +96,8 @@ std::unique_ptr<agreement::Core> CoreHost::open(const HostState::Disk& disk) con
 }
 
 void CoreHost::restart(bool loses_power) {
+  if (bounds_.reserves && !loses_power) step(agreement::ReserveNumbers{false});
+  if (std::ranges::any_of(state_.lazy, is_vote)) reached_ |= kVoteForgotten;
   if (loses_power) state_.lazy.clear();
   HostState::Disk found = state_.lazy;
   found.insert(state_.disk.begin(), state_.disk.end());
@@ -106,6 +113,7 @@ void CoreHost::restart(bool loses_power) {
   agreement::Actions actions;
   core_->start(actions);
   perform(actions);
+  if (bounds_.reserves) step(agreement::ReserveNumbers{true});
   // A further request always waits, so peers that have decided take part in view changes too.
   step(agreement::WorkExpected{true});
 }
@@ -205,6 +213,7 @@ void CoreHost::perform(const agreement::Actions& actions) {
 
 void CoreHost::write(const agreement::Actions& actions) {
   for (const auto& [record, is_lazy] : actions.appends) {
+    if (!is_lazy) sync_votes();
     state_.lazy.erase({record.sequence, record.kind});
     (is_lazy ? state_.lazy : state_.disk)[{record.sequence, record.kind}] =
         pool_.intern(record.data);
@@ -226,6 +235,14 @@ void CoreHost::write(const agreement::Actions& actions) {
   };
   std::erase_if(state_.lazy, is_discarded);
   if (std::erase_if(state_.disk, is_discarded) > 0) reached_ |= kSlotsDiscarded;
+}
+
+// A real sync covers the other lazy records too. Nothing may rely on that, so they stay at risk.
+void CoreHost::sync_votes() {
+  for (const auto& entry : state_.lazy) {
+    if (is_vote(entry)) state_.disk[entry.first] = entry.second;
+  }
+  std::erase_if(state_.lazy, is_vote);
 }
 
 void CoreHost::execute(const agreement::Commit& commit) {

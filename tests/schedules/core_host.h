@@ -101,6 +101,7 @@ class CoreHost {
   void add_own_events();
   void perform(const agreement::Actions& actions);
   void write(const agreement::Actions& actions);
+  void sync_votes();
   void execute(const agreement::Commit& commit);
   void check_executed();
   void take_checkpoint();

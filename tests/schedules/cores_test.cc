@@ -12,6 +12,7 @@ namespace {
 
 constexpr auto kPaxos = agreement::Protocol::kPaxos;
 
+constexpr unsigned kRestarts = kCommonRestarts | kSingleRestarts;
 constexpr unsigned kLaggards = kLossyRounds | kCommonRestarts | kLongCuts;
 constexpr unsigned kNetworkFaults = kLossyRounds | kBadTiming | kLongCuts;
 constexpr unsigned kBriefFaults = kLossyRounds | kCommonRestarts | kSingleRestarts | kBadTiming;
@@ -32,6 +33,7 @@ constexpr auto kPremiseTexts = std::to_array<std::pair<CorePremise, const char*>
     {kBatchRetransmitted, "executes a retransmitted batch"},
     {kRecovery, "orders a further batch after the faults"},
     {kVoteAfterLostDisk, "votes again after it has lost its disk"},
+    {kVoteForgotten, "loses power before a vote that it has sent is durable"},
 });
 
 void enumerate(const CoreBounds& bounds, unsigned premises = 0) {
@@ -132,6 +134,51 @@ TEST(Cores, PaxosLeavesJointly) {
 
 TEST(Cores, PbftLeavesJointly) {
   enumerate({.retransmits = true, .leaves_jointly = true, .kinds = kNetworkFaults, .faults = 1});
+}
+
+// The first batch of a view brings the reservation, so only a second one is voted on unsynced.
+TEST(Cores, PbftReservations) {
+  enumerate({.sequences = 2, .reserves = true, .kinds = kRestarts, .faults = 3}, kVoteForgotten);
+}
+
+TEST(Cores, PbftRecoversFromReservations) {
+  enumerate({.sequences = 2,
+             .retransmits = true,
+             .leaves_jointly = true,
+             .reserves = true,
+             .kinds = kRestarts,
+             .faults = 1},
+            kVoteForgotten);
+}
+
+TEST(DeepCores, PbftReservations) {
+  enumerate({.sequences = 3,
+             .window = 2,
+             .reserves = true,
+             .kinds = kRestarts | kLossyRounds,
+             .faults = 2},
+            kVoteForgotten);
+}
+
+// The second face learns the first batch by retransmission, and then proposes a rival second one.
+TEST(DeepCores, PbftReservationsUnderATwoFacedLeader) {
+  enumerate({.two_faced = 0,
+             .sequences = 2,
+             .retransmits = true,
+             .reserves = true,
+             .kinds = kSingleRestarts | kBadTiming,
+             .faults = 2},
+            kVoteForgotten);
+}
+
+TEST(DeepCores, PbftReservationsAndALostDisk) {
+  enumerate({.sequences = 2,
+             .checkpoint_interval = 1,
+             .retransmits = true,
+             .reserves = true,
+             .kinds = kRestarts | kLostDisk,
+             .faults = 2},
+            kVoteForgotten | kVoteAfterLostDisk);
 }
 
 TEST(DeepCores, PaxosSitesLeaveJointly) {

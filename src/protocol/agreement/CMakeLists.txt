@@ -1,7 +1,7 @@
 steward_library(agreement
   SOURCES slot.cc ordered_log.cc status_exchange.cc view_change.cc progress_watch.cc leader_core.cc
     ballot.cc batch_fetcher.cc checkpointing.cc current_view.cc normal_case.cc peer_incarnations.cc
-    retransmission.cc status_sender.cc suspicion.cc view_change_store.cc view_changer.cc
+    reservation.cc retransmission.cc status_sender.cc suspicion.cc view_change_store.cc view_changer.cc
     pbft.cc paxos.cc open_core.cc
   DEPS steward_common steward_crypto steward_wire HEADERS wire JOINED)
 if(NOT STEWARD_TESTS)
@@ -24,5 +24,5 @@ steward_test(agreement_views
 steward_test(agreement_parts
   SOURCES batch_fetcher_test.cc checkpointing_test.cc current_view_test.cc normal_case_test.cc
     peer_incarnations_test.cc retransmission_test.cc status_sender_test.cc suspicion_test.cc
-    view_change_store_test.cc view_changer_test.cc joint_change_test.cc
+    view_change_store_test.cc view_changer_test.cc joint_change_test.cc reservation_test.cc
   DEPS steward_agreement HEADERS wire JOINED)

@@ -138,9 +138,15 @@ struct PeerReborn {
   Birth birth;
 };
 
+// The host says whether this peer is to reserve sequence numbers, for which it then proposes and
+// prepares without a sync. This needs Options::may_reserve.
+struct ReserveNumbers {
+  bool is_wanted = false;
+};
+
 using Event = std::variant<Received, Propose, TimerFired, CheckpointTaken, SnapshotInstalled,
                            SnapshotGone, WorkExpected, LinkSkipped, SuspectLeader, RelayCommit,
-                           StartVoting, MemoryLost, PeerReborn>;
+                           StartVoting, MemoryLost, PeerReborn, ReserveNumbers>;
 
 // Durable state of a core: records under (sequence, kind), a later one replacing an earlier one.
 struct Record {
@@ -151,14 +157,16 @@ struct Record {
 
 struct Append {
   Record record;
-  bool lazy = false;  // may reach the disk later: losing it in a crash breaks no promise
+  // It may reach the disk later, because losing it in a crash breaks no promise. It is durable at
+  // the latest when a later append is.
+  bool lazy = false;
 };
 
 struct Send {
   std::optional<PeerId> to;  // nullopt: all peers, and back to the core itself
   wire::AgreementMessage body;
   wire::BatchPtr batch;  // attached to PrePrepare, Proposal, Committed, BatchShown
-  // A promise leaves only when every append of this and earlier steps is durable.
+  // A promise leaves only when every append of this and earlier steps is durable or lazy.
   bool promise = true;
 };
 
@@ -215,6 +223,8 @@ struct Options {
   // A Status is first answered with an offer, and batches follow only if its sender takes that
   // (docs/protocols/repeats.md#status). A saved core does not remember the offers.
   bool offers_first = false;
+  // The host of this PBFT peer may send ReserveNumbers, and a saved core includes the reservation.
+  bool may_reserve = false;
   // A peer only reports a suspicion until enough others share it. Feature::kJointViewChanges makes
   // that the rule for timeouts, and this option extends it to SuspectLeader and to all versions.
   bool asks_first = false;

@@ -30,6 +30,9 @@ inline constexpr metrics::Counter kNotLeader{{
 inline constexpr metrics::Counter kMalformed{{
     "agreement_malformed", kMessages, "malformed",
     "A field is missing or impossible, or a batch does not match its digest."}};
+inline constexpr metrics::Counter kAbstaining{{
+    "agreement_abstaining", kMessages, "no vote: may have voted before a crash",
+    "A proposal got no vote, because this server may have voted in its place before a crash."}};
 inline constexpr metrics::Counter kNotVoting{{
     "agreement_not_voting", kMessages, "no vote: not readmitted",
     "A proposal got no vote, because this peer may not vote yet."}};

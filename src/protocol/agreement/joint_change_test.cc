@@ -123,6 +123,31 @@ TEST(JointChange, AServersAgreementIsDurableBeforeItIsSent) {
   EXPECT_EQ(peer.restart().sends.front().body.status().agreed_view(), 0U);
 }
 
+// Of the three that had agreed, one has left and one has lost its disk.
+TEST(JointChange, APeerThatHasLeftIsFollowedAlthoughAnotherForgetsItsAgreement) {
+  JointPeer peer(Protocol::kPbft);
+  wire::AgreementMessage left;
+  left.mutable_view_change()->set_view(1);
+  peer.receive(0, left);
+  EXPECT_EQ(peer.view(), 0U);
+  peer.hear_agreement(1);
+  EXPECT_EQ(peer.view(), 1U);
+}
+
+// The others may have been restarted with the order to hear that leader.
+TEST(JointChange, APeerDoesNotSkipAConvictAlone) {
+  JointPeer peer(Protocol::kPbft);
+  wire::AgreementMessage left;
+  left.mutable_view_change()->set_view(1);
+  for (const PeerId from : {0U, 3U, 2U}) peer.receive(from, left);
+  ASSERT_EQ(peer.view(), 1U);
+  peer.step(SuspectLeader{1, /*skips=*/true});
+  EXPECT_EQ(peer.view(), 1U);
+  peer.hear_agreement(0, 2);
+  peer.hear_agreement(3, 2);
+  EXPECT_EQ(peer.view(), 2U);
+}
+
 TEST(JointChange, APeerThatHasMissedViewsJoinsInOneStep) {
   JointPeer peer(Protocol::kPbft);
   peer.hear_suspicion(0, 40);

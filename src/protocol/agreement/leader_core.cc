@@ -61,6 +61,7 @@ void LeaderCore::step(Event event, Actions& actions) {
       [&](RelayCommit& in) { retransmission_.relay(in, actions); },
       [&](StartVoting& /*in*/) { start_voting(actions); },
       [&](MemoryLost& in) { lose_state(in.since); },
+      [&](ReserveNumbers& in) { log_.reserve_numbers(in.is_wanted, actions); },
       [&](PeerReborn& in) { view_changer_.record_incarnation(in.peer, in.birth); }};
   std::visit(handle, event);
   finish_step(actions);
@@ -77,6 +78,7 @@ void LeaderCore::set_rules(Rules rules) {
 void LeaderCore::finish_step(Actions& actions) {
   if (suspicion_.enabled()) {
     view_changer_.carry_out(suspicion_.judge_lateness(), actions);
+    view_changer_.carry_out(suspicion_.judge_abstention(), actions);
     view_changer_.carry_out(suspicion_.review(), actions);
     view_changer_.follow_others(actions);
     if (suspicion_.is_agreement_binding()) log_.record_agreement(suspicion_.agreed_view(), actions);

@@ -20,7 +20,7 @@ bool NormalCase::can_propose() const {
   if (!leads()) return false;
   const Sequence next = next_sequence();
   return next > view_.plan().last && next <= log_.committed() + options_.window &&
-         next <= log_.high();
+         next <= log_.high() && !abstains(next);
 }
 
 void NormalCase::propose(wire::BatchPtr batch, Actions& actions) {
@@ -33,7 +33,7 @@ void NormalCase::propose_bound(Actions& actions) {
   if (!leads() || log_.committed() >= plan.last) return;
   for (auto entry = plan.bound.upper_bound(log_.committed()); entry != plan.bound.end(); ++entry) {
     const auto& [n, digest] = *entry;
-    if (!log_.in_window(n) || view_.is_filled(n)) continue;
+    if (!log_.in_window(n) || view_.is_filled(n) || abstains(n)) continue;
     if (wire::BatchPtr batch = batches_.find(n, digest)) {
       propose_at(n, std::move(batch), actions);
     } else {
@@ -82,6 +82,7 @@ void NormalCase::on_proposal(const Ballot& ballot, const Message& message, Actio
   } else {
     // This peer does not vouch for a proposal that bears its name but is not in its records.
     if (message.from == options_.self) return rejections_.increment(counters::kForeignProposal);
+    if (abstains(n)) return rejections_.increment(counters::kAbstaining);
     log_.propose(n, Proposal{view_.number(), message.batch, message.header, true}, actions);
     send_all(accept_body(ballot), actions);
     slot = &log_.at(n);

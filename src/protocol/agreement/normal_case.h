@@ -89,6 +89,7 @@ class NormalCase {
                                   Actions& actions) const = 0;
 
   bool leads() const { return view_.is_leader() && view_.installed() && incarnations_.voting(); }
+  bool abstains(Sequence n) const { return n <= log_.abstains_through(view_.number()); }
   Sequence next_sequence() const;
   void propose_at(Sequence n, wire::BatchPtr batch, Actions& actions);
   void ask_if_passed_by(Sequence n, PeerId voter, Actions& actions);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
+
 namespace steward::agreement {
 namespace {
 
@@ -160,6 +162,8 @@ Status OrderedLog::load_record(const Record& record, Loaded& loaded) {
     wire::ViewRecord agreed;
     if (!agreed.ParseFromString(record.data)) return corrupt("an agreed view cannot be read");
     agreed_view_ = agreed.view();
+  } else if (record.kind == kReservationRecord) {
+    if (!reservation_.load(record.data)) return corrupt("the reservation cannot be read");
   } else if (record.kind == kStableRecord) {
     if (!stable_.ParseFromString(record.data)) return corrupt("the checkpoint cannot be read");
   } else if (record.kind == kCheckpointRecord) {
@@ -235,6 +239,12 @@ void OrderedLog::record_agreement(View view, Actions& actions) {
   actions.appends.push_back({{0, kAgreedRecord, record.SerializeAsString()}, false});
 }
 
+void OrderedLog::reserve_numbers(bool is_wanted, Actions& actions) {
+  STEWARD_CHECK(options_.may_reserve && options_.quorums.byzantine);
+  STEWARD_CHECK(options_.quorums.peers > 1 && options_.view_change_timeout > Duration(0));
+  reservation_.set_wanted(is_wanted, actions);
+}
+
 void OrderedLog::drop_votes() {
   for (auto& [n, slot] : slots_) {
     slot.accepts.clear();
@@ -256,9 +266,11 @@ void OrderedLog::propose(Sequence n, Proposal proposal, Actions& actions) {
         {proposed_record(kPreparedBatchRecord, n, held.prepared->view, *held.prepared->batch, {}),
          false});
   }
+  const bool is_reserved = reservation_.covers(proposal.view, n);
+  if (is_reserved) probe<"server votes without a sync">();
   actions.appends.push_back(
       {proposed_record(kProposedRecord, n, proposal.view, *proposal.batch, proposal.header),
-       false});
+       is_reserved});
   at(n).proposal = std::move(proposal);
 }
 
@@ -266,6 +278,7 @@ void OrderedLog::prepare(Sequence n, Certificate certificate, Actions& actions) 
   actions.appends.push_back({certificate_record(kPreparedRecord, n, certificate.view,
                                                 certificate.digest, certificate.proofs),
                              false});
+  reservation_.extend(certificate.view, n + options_.window, actions);
   at(n).prepared = std::move(certificate);
 }
 
@@ -368,6 +381,7 @@ void OrderedLog::encode(Bytes& out) const {
     append_u64(out, n);
     append_framed(out, digest.view());
   }
+  if (options_.may_reserve) reservation_.encode(out);
 }
 
 bool OrderedLog::decode(Reader& in) {
@@ -390,6 +404,7 @@ bool OrderedLog::decode(Reader& in) {
     taken_[n] = in.digest();
     if (!in_window(n)) return false;
   }
+  if (options_.may_reserve) reservation_.decode(in);
   return in.ok() && committed_ >= stable() && committed_ <= high();
 }
 

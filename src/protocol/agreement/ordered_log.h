@@ -9,13 +9,14 @@
 //
 // Records (SPEC 3.1, "durable before"). A vote, a prepared certificate and an own checkpoint are
 // promises and durable before they are sent; what is committed is lazy, since peers can show it
-// again.
+// again. A proposal or Prepare is lazy too while a durable reservation covers it (reservation.h).
 #pragma once
 
 #include <map>
 #include <optional>
 #include <span>
 
+#include "protocol/agreement/reservation.h"
 #include "protocol/agreement/slot.h"
 
 namespace steward::agreement {
@@ -33,6 +34,7 @@ enum RecordKind : std::uint8_t {
   kPreparedBatchRecord = 9,
   // A ViewRecord without proofs at sequence 0. This peer agrees to leave all views below that one.
   kAgreedRecord = 10,
+  kReservationRecord = 11,  // At sequence 0, it holds a view and a sequence number (reservation.h).
 };
 
 class OrderedLog {
@@ -61,6 +63,8 @@ class OrderedLog {
     return view_change_record_;
   }
   View agreed_view() const { return agreed_view_; }
+  // Up to here, this peer may have forgotten a vote of that view, and must cast no new one.
+  Sequence abstains_through(View view) const { return reservation_.abstains_through(view); }
 
   Slot* find(Sequence n);
   Slot& at(Sequence n);  // made when new; n is in the window
@@ -69,6 +73,7 @@ class OrderedLog {
   void record_view_change(wire::ViewChangeRecord record, Actions& actions);
   // It records nothing unless `view` is above agreed_view().
   void record_agreement(View view, Actions& actions);
+  void reserve_numbers(bool is_wanted, Actions& actions);
   void restore_view_change(wire::ViewChangeRecord record) {
     view_change_record_ = std::move(record);
   }
@@ -108,6 +113,7 @@ class OrderedLog {
   std::optional<wire::ViewRecord> view_record_;
   std::optional<wire::ViewChangeRecord> view_change_record_;
   View agreed_view_ = 0;  // Only servers record it, so it is no part of a saved core.
+  Reservation reservation_;
   wire::StableCheckpoint stable_;
   std::map<Sequence, wire::StableCheckpoint> former_;  // as far as the tail; far away and certified
   Sequence committed_ = 0;

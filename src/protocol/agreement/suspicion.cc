@@ -106,10 +106,11 @@ Suspicion::Verdict Suspicion::on_progress_timer() {
 Suspicion::Verdict Suspicion::on_host_suspects(View view, bool skips) {
   if (!enabled() || !incarnations_.voting() || view != view_.number()) return Verdict::kNothing;
   const bool is_awaited = waiting() == ProgressWatch::Waiting::kNewView;
-  // The peers may remember different leaders of the last epoch, so none skips one alone.
-  if (skips && leaves_jointly_ && may_be_skipped_to(view + 1, options_, log_)) {
+  // The peers may differ on the leaders of the last epoch and on convicts, so none skips one alone.
+  const bool is_early = may_be_skipped_to(view + 1, options_, log_);
+  if (skips && leaves_jointly_ && (is_early || !view_.installed())) {
     const bool is_new = !suspects_until_ && (view_.installed() || is_awaited);
-    return is_new ? suspect(log_.committed()) : Verdict::kNothing;
+    return is_new ? suspect(log_.committed() + (is_early ? 0 : 1)) : Verdict::kNothing;
   }
   if (view_.installed()) return suspect_slow_leader();
   return skips && is_awaited ? Verdict::kLeaveView : Verdict::kNothing;
@@ -152,6 +153,15 @@ Suspicion::Verdict Suspicion::judge_lateness() {
   return slow ? suspect_slow_leader() : Verdict::kNothing;
 }
 
+Suspicion::Verdict Suspicion::judge_abstention() {
+  const Sequence last = log_.abstains_through(view_.number());
+  if (last <= log_.committed() || suspects_until_ || !view_.installed() || !incarnations_.voting())
+    return Verdict::kNothing;
+  probe<"restarted server abstains">();
+  if (view_.is_leader()) agreed_.try_emplace(options_.self, view_.number() + 1);
+  return suspect(last - 1);
+}
+
 Suspicion::Verdict Suspicion::review() {
   const bool is_refuted =
       suspects_until_ && view_.installed() && log_.committed() > *suspects_until_;
@@ -169,7 +179,10 @@ Suspicion::Verdict Suspicion::review() {
 // Agreement is never withdrawn, so whatever lets one correct peer leave lets all others agree.
 Suspicion::Verdict Suspicion::review_agreement() {
   const Complaints said = complaints();
-  const View wanted = said.to_agree_on();
+  // A leader can end its view anyway, by proposing nothing. One that abstains says so instead.
+  const bool resigns =
+      options_.may_reserve && view_.installed() && agreed_.contains(view_.leader());
+  const View wanted = std::max(said.to_agree_on(), resigns ? view_.number() + 1 : 0);
   const View followed = said.backed_by_correct_peer(Complaints::kHasLeft);
   const bool agrees =
       leaves_jointly_ && wanted > std::max({view_.number(), agreed_view(), followed});

@@ -75,9 +75,12 @@ class Suspicion {
   void on_view_installed();
   void withdraw() { suspects_until_.reset(); }
 
-  // The following three end each step. The first suspects a leader whose proposal in this step was
+  // The following four end each step. The first suspects a leader whose proposal in this step was
   // late once too often.
   [[nodiscard]] Verdict judge_lateness();
+  // A peer that must abstain from the next batch is of more use in the next view. If f+1 peers
+  // abstain, the present one cannot go on.
+  [[nodiscard]] Verdict judge_abstention();
   // This withdraws a suspicion that progress has refuted, or leaves the view once enough peers
   // suspect the leader or have left.
   [[nodiscard]] Verdict review();

@@ -23,7 +23,11 @@ constexpr std::uint32_t kTicksForOthers = 2;
 }  // namespace
 
 void ViewChanger::carry_out(Suspicion::Verdict verdict, Actions& actions) {
-  if (verdict == Suspicion::Verdict::kSendStatus) status_.broadcast(actions);
+  if (verdict == Suspicion::Verdict::kSendStatus) {
+    // The step may yet leave the view, and so end the agreement that this Status names.
+    if (suspicion_.is_agreement_binding()) log_.record_agreement(suspicion_.agreed_view(), actions);
+    status_.broadcast(actions);
+  }
   if (verdict == Suspicion::Verdict::kLeaveView) change_view(suspicion_.next_view(), actions);
 }
 

@@ -85,6 +85,8 @@ class Ordering {
   virtual void throttle(std::set<Bytes> clients, std::set<Bytes> liable) = 0;
   // The server is about to stop. If this returns true, a later step says when it has handed over.
   virtual bool hand_over() { return false; }
+  // The server stops after this step, which is synced. Its next run must be able to vote at once.
+  virtual void prepare_stop() {}
   virtual void move_lead(const wire::LeadRequest& /*request*/) {}
   virtual void on_peer_loss(ServerId /*peer*/, bool /*is_lost*/) {}
 

@@ -306,6 +306,7 @@ step::Output WiredServer::step(Input input, Duration now) try {
       [&](SigningDone& in) { ordering_->on_signing_result(in.result); },
       [&](Resting& in) { ordering_->throttle(std::move(in.clients), std::move(in.liable)); },
       [&](Leaving&) { box_.output().has_handed_over = !has_started_ || !ordering_->hand_over(); },
+      [&](Stopping&) { ordering_->prepare_stop(); },
       [&](PeerLoss& in) { ordering_->on_peer_loss(in.peer, in.is_lost); },
       [&](Answered& in) { on_initial_state(handover_.on_reply(in.member, in.reply)); }};
   std::visit(take, input);

@@ -52,13 +52,15 @@ struct Answered {
 };
 // The host is about to stop the server, and waits a while for step::Output::has_handed_over.
 struct Leaving {};
+// The host makes this step durable, and then stops the server.
+struct Stopping {};
 // The connection to that server has closed and cannot be made again, or a new one has been made.
 struct PeerLoss {
   ServerId peer;
   bool is_lost = false;
 };
 using Input = std::variant<FromServer, FromClient, TimerFired, SigningDone, Resting, Answered,
-                           Leaving, PeerLoss>;
+                           Leaving, Stopping, PeerLoss>;
 
 class Server {
  public:

@@ -28,8 +28,12 @@ constexpr Duration kPublishInterval = 1s;
 constexpr Duration kTrialInterval = 10s;
 constexpr Duration kStopPoll = 100ms;
 constexpr Duration kPatienceAtStop = 10s;
-// What needs no sync waits for the next write that does, for so long at most.
-constexpr Duration kLongestUnwritten = 10ms;
+
+// What needs no sync waits at most so long for a write that does. Among sites, that takes a round
+// trip. A lone site keeps it short, because a rescue from a killed server lacks what was unwritten.
+Duration longest_unwritten(const ClusterConfig& config) {
+  return config.sites.size() > 1 ? 200ms : 10ms;
+}
 
 // An envelope begins with its kind, or is refused.
 bool is_of_kind(BytesView frame, wire::Kind kind) {
@@ -114,6 +118,7 @@ Status ServerHost::open() {
   watch_.remember(before_replay);
   if (Status opened = open_links(); !opened) return opened;
   loop_.post([this] {
+    has_started_ = true;
     perform(server_->start());
     follow_start();
     if (options_.publish) publish();
@@ -192,6 +197,8 @@ bool ServerHost::stop_unless_stuck() {
   // Nothing watches the destructor, so the last sync is here. A full queue would block write().
   if (!wait_for_writes()) return false;
   write(true, {});
+  if (has_started_) step(replica::Stopping{});
+  if (!has_saved_steps()) write(true, {});
   if (!wait_for_writes()) return false;
   while (!signing_.stop_within(kStopPoll) || !verifying_.stop_within(kStopPoll) ||
          !verifying_clients_.stop_within(kStopPoll)) {
@@ -507,11 +514,12 @@ void ServerHost::store(step::Output& output, std::vector<step::Outgoing> promise
   }
   if (output.write.empty() && promises.empty() && !then) return;
   const bool is_first = writer_.hold(std::move(output.write));
-  if (output.sync || !promises.empty() || then) {
-    write(output.sync, std::move(promises), std::move(then));
-  } else if (is_first) {
-    loop_.set_timer(kWriteTimer, kLongestUnwritten);
-  }
+  if (output.sync || then) return write(output.sync, std::move(promises), std::move(then));
+  if (is_first) loop_.set_timer(kWriteTimer, longest_unwritten(options_.config));
+  if (promises.empty()) return;
+  writer_.await_writes([this, promises = std::move(promises)](const Status& status) mutable {
+    status ? transmit(std::move(promises)) : fail(status.error());
+  });
 }
 
 void ServerHost::write(bool sync, std::vector<step::Outgoing> promises,

@@ -104,7 +104,8 @@ class ServerHost {
   void fail(const Error& error);
 
   ServerHostOptions options_;
-  bool share_kept_ = true;               // the file holds the last `new_share`
+  bool share_kept_ = true;  // the file holds the last `new_share`
+  bool has_started_ = false;
   std::atomic<bool> has_ended_ = false;  // The server must not be called again.
   const wire::Domain domain_;
   const verify::Verifier verifier_;

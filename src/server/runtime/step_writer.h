@@ -22,6 +22,8 @@ class StepWriter {
   bool hold(storage::WriteBatch records);
   // Writes the held records, as storage::LogWriter::enqueue() does.
   void write(bool sync, Done done);
+  // Calls `done` after the writes that have been requested, and keeps holding the other records.
+  void await_writes(Done done) { writer_.enqueue({}, /*sync=*/false, std::move(done)); }
   // Makes everything durable. Unlike write(), it never makes is_saved() false meanwhile.
   void save(Done done);
   // Whether a finished sync covers every call of hold() and write(). It never waits.

@@ -40,6 +40,16 @@ TEST_F(StepWriterTest, HeldRecordsShareTheNextWrite) {
   EXPECT_FALSE(writer_.is_saved());
 }
 
+TEST_F(StepWriterTest, APromiseWaitsForEarlierWritesButNotForHeldRecords) {
+  hold("synced");
+  writer_.write(/*sync=*/true, ignore);
+  hold("lazy");
+  std::size_t stored_then = 0;
+  writer_.await_writes([&](const Status& /*status*/) { stored_then = stored(); });
+  run_disk();
+  EXPECT_EQ(stored_then, 1U);
+}
+
 TEST_F(StepWriterTest, ASyncCoversOnlyWhatCameBeforeIt) {
   hold("a");
   writer_.write(/*sync=*/true, ignore);

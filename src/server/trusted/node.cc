@@ -170,6 +170,7 @@ step::Output Node::step(replica::Input input, Duration now) try {
       [&](replica::Leaving&) {
         box_.output().has_handed_over = !has_started_ || !ordering_.hand_over();
       },
+      [&](replica::Stopping&) { ordering_.prepare_stop(); },
       [&](replica::PeerLoss& in) { ordering_.on_peer_loss(in.peer, in.is_lost); },
       [&](replica::Answered& in) { on_answer(in); }};
   std::visit(take, input);

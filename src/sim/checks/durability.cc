@@ -70,10 +70,20 @@ bool holds_prepared_batch(const Disk& disk, Sequence n) {
   return false;
 }
 
+// After a crash, the server would abstain from this place.
+template <class Vote>
+bool is_reserved(const Disk& disk, const Vote& vote) {
+  if (!std::same_as<Vote, wire::PrePrepare> && !std::same_as<Vote, wire::Prepare>) return false;
+  const Bytes* found = disk.find(step::layout::record_key(0, agreement::kReservationRecord));
+  return found != nullptr && read_u64(*found, 0) == vote.view() &&
+         read_u64(*found, sizeof(View)) >= vote.sequence();
+}
+
 template <class Vote>
 std::optional<std::string> missing_for_proposal(const Disk& disk, const Vote& vote) {
   if (installed_view(disk) < vote.view()) return "the view";
-  if (!remembers<wire::ProposedRecord>(disk, vote, agreement::kProposedRecord)) {
+  if (!remembers<wire::ProposedRecord>(disk, vote, agreement::kProposedRecord) &&
+      !is_reserved(disk, vote)) {
     return "the proposal";
   }
   if (!holds_prepared_batch(disk, vote.sequence())) return "the batch of its certificate";

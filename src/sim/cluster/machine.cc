@@ -25,6 +25,10 @@ constexpr std::uint64_t kSlackBytes = 256 << 10;
 constexpr Duration kScrubInterval = 4s;
 constexpr std::uint64_t kFirstToken = 1ULL << 32;  // The nonces of the openings stay below it.
 
+std::shared_ptr<std::optional<replica::Input>> ready(replica::Input input) {
+  return std::make_shared<std::optional<replica::Input>>(std::move(input));
+}
+
 Duration hashing(const Costs& costs, std::size_t bytes) {
   return costs.hash_per_kib * static_cast<std::int64_t>(bytes / 1024);
 }
@@ -287,8 +291,7 @@ void Machine::receive_from_client(step::ConnectionId connection, const Bytes& cl
 }
 
 void Machine::hear(const Bytes& member, wire::EpochReply reply) {
-  step(
-      std::make_shared<std::optional<replica::Input>>(replica::Answered{member, std::move(reply)}));
+  step(ready(replica::Answered{member, std::move(reply)}));
 }
 
 void Machine::step(Slot input, std::function<Duration()> prepare) {
@@ -326,7 +329,7 @@ void Machine::throttle() {
     });
   }
   if (auto change = heavy_keys_->take_change(env_.events.now())) {
-    step(std::make_shared<std::optional<replica::Input>>(std::move(*change)));
+    step(ready(std::move(*change)));
   }
 }
 
@@ -429,8 +432,7 @@ void Machine::hear_self(const Bytes& frame) {
   // What an adversary says in its server's name may be malformed; a correct server's word is not.
   STEWARD_CHECK(message.ok() || adversary_);
   if (!message.ok()) return;
-  step(std::make_shared<std::optional<replica::Input>>(
-      replica::FromServer{self_, std::move(*message)}));
+  step(ready(replica::FromServer{self_, std::move(*message)}));
 }
 
 // Lies cost their server no time.
@@ -497,7 +499,7 @@ void Machine::set_timer(step::TimerId timer, Duration when) {
     env_.trace.add(Trace::Event::kTimer);
     env_.trace.add(timer);
     const UnixMs clock = env_.clocks.of_server(self_, is_corrupt(), env_.events.now());
-    step(std::make_shared<std::optional<replica::Input>>(replica::TimerFired{timer, clock}));
+    step(ready(replica::TimerFired{timer, clock}));
   });
 }
 
@@ -511,16 +513,16 @@ void Machine::jump_clock(Duration by) {
 
 void Machine::leave() {
   has_handed_over_ = false;
-  step(std::make_shared<std::optional<replica::Input>>(replica::Leaving{}));
+  step(ready(replica::Leaving{}));
 }
+
+void Machine::prepare_stop() { step(ready(replica::Stopping{})); }
 
 void Machine::lose_peer(ServerId peer, bool is_lost) {
-  step(std::make_shared<std::optional<replica::Input>>(replica::PeerLoss{peer, is_lost}));
+  step(ready(replica::PeerLoss{peer, is_lost}));
 }
 
-void Machine::rest(std::set<Bytes> clients) {
-  step(std::make_shared<std::optional<replica::Input>>(replica::Resting{std::move(clients)}));
-}
+void Machine::rest(std::set<Bytes> clients) { step(ready(replica::Resting{std::move(clients)})); }
 
 void Machine::tell(const step::Output& output) const {
   const std::string who = "server " + to_string(self_);

@@ -116,6 +116,7 @@ class Machine {
   void lose_peer(ServerId peer, bool is_lost);
   void leave();                                              // The running server gets SIGTERM.
   bool has_handed_over() const { return has_handed_over_; }  // since then
+  void prepare_stop();                                       // It is about to exit.
   // The process of a server that does not run may be about to open its store again. This ends it.
   void end_process() { memory_.reset(); }
   // A backup of the disk as it is now; and, while it does not run, an empty disk, the backup, or

@@ -45,9 +45,10 @@ void FaultInjector::apply(const Terminate& fault) {
 }
 
 void FaultInjector::await_handover(ServerId server, Duration end) {
-  const Machine& host = cluster_.machine(server);
+  Machine& host = cluster_.machine(server);
   const bool exits =
       host.has_handed_over() || !host.running() || env_.events.now() + kTimeToExit >= end;
+  if (exits && host.running()) host.prepare_stop();
   leaving_[server] = env_.events.after(kTimeToExit, [this, server, end, exits] {
     leaving_.erase(server);
     exits ? supervisor_.hold(server) : await_handover(server, end);

@@ -439,7 +439,8 @@ void ComposedOrdering::skip_convicted_leader() {
   const agreement::Progress now = agreement_.progress();
   if (!now.changing || !voting() || !shared_.convicts.skips(now.view, now.leader)) return;
   executor_.step(agreement::SuspectLeader{now.view, /*skips=*/true});
-  if (agreement_.progress().view > now.view) probe<"view of a convict skipped">();
+  if (agreement_.progress().suspects || agreement_.progress().view > now.view)
+    probe<"view of a convict skipped">();
 }
 
 // The link to a site that fetches the state has to carry the order as well.
@@ -506,6 +507,9 @@ void ComposedOrdering::ask_for_checkpoints() {
 }
 
 void ComposedOrdering::propose() {
+  // An older release would not abstain, so a server reserves only once none can open its store.
+  const bool may_reserve = !is_stopping_ && state_.application.rules().is(Rules::newest());
+  if (const auto change = agreement_.follow_load(may_reserve)) executor_.step(*change);
   const agreement::Progress wide = machine_.wide();
   shared_.spacing.follow({wide.leader == epoch_.self.site && !wide.changing,
                           machine_.wide_agreement().core().highest_proposed(), wide.committed});

@@ -1,5 +1,7 @@
 #include "server/ordering/composed/site_agreement.h"
 
+#include "protocol/agreement/ballot.h"
+#include "protocol/agreement/testing/verifier.h"
 #include "server/ordering/testing/composed_part_test.h"
 
 namespace steward::ordering {
@@ -26,6 +28,21 @@ TEST_F(SiteAgreementTest, ProposesOnlyWhenItMayVoteAndAfterASyncedWrite) {
   EXPECT_TRUE(proposal.promise && proposal.sign && proposal.to_self);
   EXPECT_EQ(proposal.to, box_.others());
   EXPECT_EQ(proposal.attachment->items, std::vector<Bytes>{"event"});
+}
+
+TEST_F(SiteAgreementTest, ReservesOnlyWhileItIsBusyAndAllowedTo) {
+  const wire::BatchPtr batch = wire::make_batch({});
+  for (Sequence n = 1; n <= 4; ++n) {
+    EXPECT_FALSE(agreement_.follow_load(true));
+    wire::AgreementMessage body;
+    agreement::fill_ballot(*body.mutable_committed(), {0, n, batch->digest});
+    (void)agreement_.step(TestVerifier::vouch({1, body, batch, {}}));
+  }
+  EXPECT_FALSE(agreement_.follow_load(false));
+  EXPECT_TRUE(agreement_.follow_load(true).value().is_wanted);
+  EXPECT_FALSE(agreement_.follow_load(true));
+  box_.set_time(box_.now() + 1s);
+  EXPECT_FALSE(agreement_.follow_load(true).value().is_wanted);
 }
 
 TEST_F(SiteAgreementTest, AsksForACertificateAboveTheStoredOne) {
