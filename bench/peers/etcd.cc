@@ -34,8 +34,7 @@ void encode(const Request& request, bool serializable, Bytes& into) {
 
 class Etcd final : public Speaker {
  public:
-  explicit Etcd(const Plan& plan)
-      : writes_(plan.writes), serializable_(!plan.writes && !plan.linearizable) {
+  explicit Etcd(const Plan& plan) : serializable_(!plan.linearizable) {
     nghttp2_session_callbacks* callbacks = nullptr;
     STEWARD_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0);
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
@@ -47,11 +46,12 @@ class Etcd final : public Speaker {
   ~Etcd() override { nghttp2_session_del(session_); }
 
   void ask(const Request& request, Bytes& out) override {
+    const bool writes = !request.value.empty();
     const nghttp2_nv headers[] = {
         header(":method", "POST"),
         header(":scheme", "http"),
         header(":authority", "localhost"),
-        header(":path", writes_ ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range"),
+        header(":path", writes ? "/etcdserverpb.KV/Put" : "/etcdserverpb.KV/Range"),
         header("content-type", "application/grpc"),
         header("te", "trailers")};
     const nghttp2_data_provider body{{}, give_body};
@@ -59,7 +59,8 @@ class Etcd final : public Speaker {
         nghttp2_submit_request(session_, nullptr, headers, std::size(headers), &body, nullptr);
     STEWARD_CHECK(stream > 0);
     Bytes message;
-    encode(request, serializable_, message);
+    encode(request, serializable_ && !writes, message);
+    calls_[stream].writes = writes;
     calls_[stream].due = request.due;
     append_u8(calls_[stream].body, 0);  // not compressed
     append_framed(calls_[stream].body, message);
@@ -78,6 +79,7 @@ class Etcd final : public Speaker {
     Bytes body;  // yet to be sent
     std::size_t heard = 0;
     double due = 0;
+    bool writes = false;
   };
 
   void drain(Bytes& out) {
@@ -105,12 +107,11 @@ class Etcd final : public Speaker {
   static int on_close(nghttp2_session*, int stream, std::uint32_t, void* self) {
     Etcd& etcd = *static_cast<Etcd*>(self);
     const Call call = std::move(etcd.calls_.extract(stream).mapped());
-    STEWARD_CHECK(call.heard > (etcd.writes_ ? 0 : kValueBytes));
+    STEWARD_CHECK(call.heard > (call.writes ? 0 : kValueBytes));
     etcd.answered_.push_back(call.due);
     return 0;
   }
 
-  const bool writes_;
   const bool serializable_;
   nghttp2_session* session_ = nullptr;
   std::map<int, Call> calls_;

@@ -85,7 +85,7 @@ class Load {
     const int on = 1;
     ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     if (!plan_.user.empty()) log_in(socket);
-    connections_.push_back({socket, (plan_.etcd ? speak_etcd : speak_redis)(plan_)});
+    connections_.push_back({socket, plan_.etcd ? speak_etcd(plan_) : speak_redis()});
     epoll_event event{EPOLLIN, {idle_.emplace_back(&connections_.back())}};
     STEWARD_CHECK(::epoll_ctl(poll_, EPOLL_CTL_ADD, socket, &event) == 0);
   }
@@ -111,7 +111,7 @@ class Load {
   }
 
   Bytes next_value() {
-    if (!plan_.writes) return {};
+    if (kinds_() % 10 >= plan_.writes_in_ten) return {};
     return plan_.random ? values_.random() : values_.json();
   }
 
@@ -151,6 +151,7 @@ class Load {
   std::deque<Connection> connections_;
   std::deque<Connection*> idle_;  // These may send. A shared connection always may.
   Values values_;
+  std::minstd_rand kinds_{1};     // Every store gets the same sequence of reads and writes.
   std::vector<double> arrivals_;  // in seconds, with --poisson
   std::size_t asked_ = 0;
   std::size_t answered_ = 0;

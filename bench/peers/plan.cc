@@ -44,9 +44,10 @@ std::optional<Plan> parse_plan(const std::vector<std::string>& words) {
   if (words.size() < kRequiredWords) return std::nullopt;
   Plan plan;
   plan.etcd = words[0] == "etcd";
-  plan.writes = words[2] == "writes";
+  if (words[2] == "writes") plan.writes_in_ten = 10;
+  if (words[2] == "mixed") plan.writes_in_ten = 1;
   const bool is_valid = (plan.etcd || words[0] == "redis") && parse_ports(words[1], plan.ports) &&
-                        (plan.writes || words[2] == "reads") &&
+                        (plan.writes_in_ten > 0 || words[2] == "reads") &&
                         parse_number(words[3], plan.connections) &&
                         parse_number(words[4], plan.depth) &&
                         parse_number(words[5], plan.seconds) && parse_number(words[6], plan.rate);

@@ -9,9 +9,10 @@
 namespace steward::bench {
 
 inline constexpr const char* kUsage =
-    R"(usage: peer_load redis|etcd PORTS writes|reads CONNECTIONS DEPTH SECONDS RATE [USER] [OPTION...]
+    R"(usage: peer_load redis|etcd PORTS writes|reads|mixed CONNECTIONS DEPTH SECONDS RATE [USER] [OPTION...]
 
   PORTS           ports of 127.0.0.1, separated by commas; the connections take them in turn
+  mixed           one request in ten is a write
   DEPTH           the number of requests that a connection sends together
   RATE            requests a second; with 0, a connection asks again when it has its answers
   USER            the connections log in as this user, who has no password
@@ -25,7 +26,7 @@ inline constexpr const char* kUsage =
 struct Plan {
   bool etcd = false;
   std::vector<std::uint16_t> ports;
-  bool writes = false;
+  std::size_t writes_in_ten = 0;
   std::size_t connections = 0;
   std::size_t depth = 0;
   double seconds = 0;

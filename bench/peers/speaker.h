@@ -25,7 +25,7 @@ class Speaker {
   virtual std::vector<double> hear(BytesView in, Bytes& out) = 0;
 };
 
-std::unique_ptr<Speaker> speak_redis(const Plan& plan);
+std::unique_ptr<Speaker> speak_redis();
 std::unique_ptr<Speaker> speak_etcd(const Plan& plan);  // gRPC, whose answers come in any order
 
 }  // namespace steward::bench

@@ -65,7 +65,7 @@ class Bench(unittest.TestCase):
         self.assertLessEqual({("Steward", "100/s, pool"), ("Steward", "100/s, shared")}, measured)
         for store in ("Steward", "Steward protocol"):
             self.assertLessEqual({(store, "full links, JSON"), (store, "full links, random"),
-                                  (store, "linearizable reads")}, measured)
+                                  (store, "linearizable reads"), (store, "90% linearizable reads")}, measured)
         for row in rows:
             self.assertGreaterEqual(float(row["Median"].removesuffix(" ms")), 100, row)
 

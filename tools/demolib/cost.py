@@ -32,12 +32,9 @@ NEEDED = {
     "Signatures": 1 + 1 + 3 + 4,
     "Verifications": 4 + 3 + (2 + 3 * 1) + 4 * 2,  # A server stops at a quorum, with its own vote.
     "TLS writes": 1 + 3 + 3 * 3 + 4 * 3 + 4,
-    SYNCS: 4 * 2,  # Each server syncs before each of its two votes.
-    WAKE_UPS: 35,
-    SYSTEM_CALLS: 94,
+    SYNCS: 4,  # Each server syncs its prepare certificate.
 }
-NEEDED_NOTE = ("\"Needed\" follows from PBFT's messages. Its wake-ups and system calls were measured once, "
-               "in a program\nwith one thread per process that does nothing but send, sign and sync them.")
+NEEDED_NOTE = "\"Needed\" follows from PBFT's messages."
 
 Figures = dict[str, float]
 

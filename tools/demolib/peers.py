@@ -24,6 +24,7 @@ HEAD = ["load", "store", "a second", "servers' time for 1,000", "memory", "50 %"
 CSV_HEAD = ["Load, connections", "Store", "Requests/s", "CPU time per 1000 requests", "Memory", "Median",
             "99th percentile", "99.9th percentile"]
 KEYS = 1000  # as in bench/peers/load.cc
+MIXED = "90% linearizable reads"
 # The load's keys match only the last pattern.
 RULE = "~session:* %R~config:* ~lock:* ~key:* &news:* +@read +@write +@connection -@dangerous"
 
@@ -39,12 +40,14 @@ class Load(NamedTuple):
 
     def name(self) -> str:
         pipelines = f", pipelines of {self.depth}" if self.depth > 1 else ""
-        return f"{'linearizable ' if self.is_linearizable() else ''}{self.kind}, {self.connections}{pipelines}"
+        kind = MIXED if self.kind == "mixed" else f"{'linearizable ' * self.is_linearizable()}{self.kind}"
+        return f"{kind}, {self.connections}{pipelines}"
 
 
 LOADS = [*(Load(kind, count) for kind in ("writes", "reads") for count in (1, 64, 256)),
          Load("reads", 64, 16)]
-LINEARIZABLE_LOADS = [Load("reads", count, options=("--linearizable",)) for count in (1, 64)]
+LINEARIZABLE_LOADS = [Load(kind, count, options=("--linearizable",))
+                      for kind, count in (("reads", 1), ("reads", 64), ("mixed", 256))]
 
 
 class Store(NamedTuple):

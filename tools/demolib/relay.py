@@ -116,13 +116,14 @@ def require_sock_diag() -> None:
                        "try 'modprobe tcp_diag'")
 
 
-def holds_socket(pid: int, inode: int | None) -> bool:
+def open_files(pid: int) -> list[str]:
+    """The names of what the process has open, as in /proc."""
+    names = []
     with suppress(OSError):
         for descriptor in Path(f"/proc/{pid}/fd").iterdir():
             with suppress(OSError):
-                if os.readlink(descriptor) == f"socket:[{inode}]":
-                    return True
-    return False
+                names.append(os.readlink(descriptor))
+    return names
 
 
 class Relay:
@@ -134,6 +135,8 @@ class Relay:
         self._stack = stack
         self._links = {pair: Link(latency_s, bits_per_s) for pair in permutations(range(sites), 2)}
         self._site_of: dict[int, int] = {}
+        self._site_of_file: dict[str, int] = {}
+        self._searching = threading.Lock()
 
     def place(self, pid: int, site: int) -> None:
         self._site_of[pid] = site
@@ -151,12 +154,20 @@ class Relay:
             while True:
                 in_background(self._serve, listener.accept()[0], port, site)
 
+    def _site_of_caller(self, caller: socket.socket) -> int | None:
+        """One search serves all connections that wait. A search for each would take longer than their
+        handshakes may, when a hundred begin together."""
+        name = f"socket:[{inode_of_caller(caller)}]"
+        with self._searching:
+            if name not in self._site_of_file:
+                self._site_of_file = {file: site for pid, site in list(self._site_of.items())
+                                      for file in open_files(pid)}
+            return self._site_of_file.get(name)
+
     def _serve(self, caller: socket.socket, port: int, site: int) -> None:
         with caller, suppress(OSError):
-            inode = inode_of_caller(caller)
-            origin = next((at for pid, at in list(self._site_of.items())
-                           if holds_socket(pid, inode)), site)
-            if origin == site:
+            origin = self._site_of_caller(caller)
+            if origin is None or origin == site:
                 return
             with without_nagle(socket.create_connection((HOST, port))) as callee:
                 back = in_background(self._links[site, origin].carry, callee, without_nagle(caller))

@@ -5,6 +5,7 @@ import sys
 import tempfile
 from contextlib import ExitStack
 from pathlib import Path
+from typing import NamedTuple
 
 from demolib import peers
 from demolib.cluster import LATENCY_MS, Cluster, ClusterError, free_ports
@@ -20,6 +21,11 @@ ETCD_TIMEOUTS = [f"--heartbeat-interval={2 * LATENCY_MS}", f"--election-timeout=
 
 # One store, as it appears to clients at the "leader" site, at an "other" one, and at "all" sites.
 Entrances = dict[str, Store]
+
+
+class Links(NamedTuple):
+    mbits: int = MBITS
+    compress: bool = False
 
 
 def entrances(store: Store, other_ports: list[int]) -> Entrances:
@@ -63,11 +69,10 @@ def start_steward(cluster: Cluster, relay: Relay) -> Entrances:
     return entrances(Store(STORE_NAMES[cluster.wide], "redis", ports[0], pids), ports[1:])
 
 
-def make_cluster(steward: Path, directory: str, protocol: str) -> Cluster:
-    """It compresses the traffic between sites, unlike a cluster from `steward init`."""
+def make_cluster(steward: Path, directory: str, protocol: str, links: Links) -> Cluster:
     return Cluster(steward, tempfile.mkdtemp(dir=directory), protocol, "pbft", sites=SITES, shaped=False,
-                   top=['compression = "may-reveal-secrets"'],
-                   topology=[f'wide_latency = "{LATENCY_MS}ms"', f'wide_rate = "{MBITS}Mbit/s"'])
+                   top=['compression = "may-reveal-secrets"'] if links.compress else [],
+                   topology=[f'wide_latency = "{LATENCY_MS}ms"', f'wide_rate = "{links.mbits}Mbit/s"'])
 
 
 def has_first_leaders(cluster: Cluster, stores: list[Entrances]) -> bool:
@@ -99,20 +104,21 @@ def measure_cluster(driver: Path, cluster: Cluster, stores: list[Entrances], sec
     return results
 
 
-def measure(steward: Path, driver: Path, seconds: float) -> tuple[list[list[str]], list[str]]:
+def measure(steward: Path, driver: Path, seconds: float,
+            links: Links) -> tuple[list[list[str]], list[str]]:
     """The rows under wide_loads.HEAD, and notes about them. The default protocols take turns with etcd.
     The Steward protocol runs afterwards, so that only twelve servers share the processors."""
     with tempfile.TemporaryDirectory(prefix="steward-wide-") as directory, ExitStack() as stack:
-        relay = Relay(stack, SITES, LATENCY_MS / 1e3, MBITS * 1e6)
+        relay = Relay(stack, SITES, LATENCY_MS / 1e3, links.mbits * 1e6)
         round_trip_s, bits_per_s = measure_link(relay)
-        notes = [f"The links should have a round trip of {2 * LATENCY_MS} ms and {MBITS} Mbit/s. "
+        notes = [f"The links should have a round trip of {2 * LATENCY_MS} ms and {links.mbits} Mbit/s. "
                  f"They had {round_trip_s * 1e3:.1f} ms and {bits_per_s / 1e6:.2f} Mbit/s."]
         results: dict[WideLoad, Comparison] = {wide: {} for wide in LIGHT + FULL}
         for protocol in STORE_NAMES:
             with ExitStack() as running:
                 with_etcd = protocol == "paxos" and peers.has_etcd(notes)
                 stores = [start_etcd(running, directory, relay)] if with_etcd else []
-                cluster = make_cluster(steward, directory, protocol)
+                cluster = make_cluster(steward, directory, protocol, links)
                 running.callback(cluster.stop)
                 stores.append(start_steward(cluster, relay))
                 for wide, runs in measure_cluster(driver, cluster, stores, seconds, notes).items():

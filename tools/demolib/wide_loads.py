@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from demolib.peers import Load, Run
+from demolib.peers import MIXED, Load, Run
 
 HEAD = ["Connections", "Client's site", "Load", "Store", "Requests/s", "Median", "99th percentile",
         "CPU time per 1000 requests", "Rate against etcd", "Median against etcd"]
@@ -27,6 +27,7 @@ LIGHT = [
     WideLoad(f"{STEADY_RATE}/s, shared", "leader", Load("writes", 1, options=("--poisson", "--shared")),
              STEADY_RATE, both_protocols=False),
     WideLoad("linearizable reads", "leader", Load("reads", 256, options=("--linearizable",))),
+    WideLoad(MIXED, "leader", Load("mixed", 256, options=("--linearizable",))),
 ]
 # 3,200 outstanding writes are several times what a link holds during a round trip.
 FULL = [
