@@ -52,7 +52,9 @@ void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at,
   const std::uint64_t distance = window.stamp == 0 ? 0 : window.distance_to(agreed);
   if (window.contains(agreed)) {
     if (window.margin_ms <= widened_ms_) widen_for(distance, now);
-    return;
+    // Slow servers delay agreed time too, so only some of the writes that wait so long are refused.
+    const auto waited_ms = static_cast<std::uint64_t>((now - asked_at) / 1ms);
+    if (now - asked_at < kLongestBatch || waited_ms < window.margin_ms) return;
   }
   if (window.stamp == 0) return;
   // While agreed time is stuck, even a rare writer has to get through.
@@ -61,7 +63,7 @@ void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at,
   }
   series_->last = now;
   series_->agreed = agreed;
-  // The writes that one outage has delayed were all asked for before the first was refused.
+  // The writes that one outage has delayed were all asked for before the first was answered.
   if (asked_at < series_->first || now - series_->first < kPatience) return;
   probe<"lasting refusals widen the margin">();
   widen_for(distance, now);

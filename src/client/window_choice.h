@@ -30,7 +30,7 @@ class WindowChoice {
   std::uint64_t widened_margin_ms() const { return widened_ms_; }
 
  private:
-  // Refusals that have followed each other.
+  // Refusals and very slow answers that have followed each other.
   struct Series {
     Duration first{0};
     Duration last{0};

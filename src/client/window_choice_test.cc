@@ -93,6 +93,23 @@ TEST_F(WindowChoiceTest, AQueueOfTenSecondsCostsTwoRefusalsAndTheMarginReturns) 
   EXPECT_EQ(window().margin_ms, 3000U);
 }
 
+TEST_F(WindowChoiceTest, SlowAnswersInARowWidenTheMarginWhileAgreedTimeLagsWithThem) {
+  for (const std::uint64_t margin_ms : {3000U, 5000U}) {
+    stuck_at_ = window().stamp + 2500;
+    EXPECT_TRUE(write(9s));
+    EXPECT_EQ(window().margin_ms, margin_ms);
+  }
+}
+
+TEST_F(WindowChoiceTest, LargeWritesThatKeepTheirOwnMarginWidenNothing) {
+  for (int i = 0; i < 3; ++i) {
+    const wire::WriteWindow large = choice_.window_for(now_, 15s);
+    now_ += 8s;
+    choice_.on_answer(large, now_ - 8s, true_time(), now_);
+  }
+  EXPECT_EQ(window().margin_ms, 3000U);
+}
+
 TEST_F(WindowChoiceTest, AgreedTimeThatIsAYearAheadPausesWritesOnce) {
   stuck_at_ = kStart + UnixMs{365} * 86'400'000;
   int refusals = 0;

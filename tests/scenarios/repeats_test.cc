@@ -121,11 +121,13 @@ TEST_F(Names, ASecondFaultyServerInTheLeaderSiteAddsOnlyARoundTrip) {
 
 // Outside the supported range, about one run in three replaces its leader site by chance, and then
 // takes twice as long. This returns the run with the median recovery among three similar loads.
+// No write may fail in any of them.
 OverloadReport typical_overload(const ClusterConfig& config, const MeasureOptions& options,
                                 HeavyLoad load, std::uint32_t step) {
   std::vector<OverloadReport> reports;
   for (load.writers -= step; reports.size() < 3; load.writers += step) {
     reports.push_back(measure_overload(config, options, load).value().report);
+    EXPECT_EQ(reports.back().failed_writes, 0U) << load.writers << " writers";
   }
   std::ranges::sort(reports, {}, &OverloadReport::recovery);
   return reports[1];
@@ -142,7 +144,6 @@ TEST_F(Names, AnOverloadOfSmallUpdatesEndsWithItsLoad) {
   const HeavyLoad load{.writers = 240, .value_bytes = 1500, .duration = 10s};
   const OverloadReport report = typical_overload(config, options, load, 6);
   EXPECT_LE(report.recovery, 14s);
-  EXPECT_EQ(report.failed_writes, 0U);
   EXPECT_LE(report.link_bytes_per_acknowledged_byte(), 9.4);
 }
 
@@ -156,7 +157,6 @@ TEST_F(Names, AnOverloadOfSlowProcessorsEndsWithItsLoad) {
   const OverloadReport report = typical_overload(config, options, {.duration = 30s}, 2);
   EXPECT_GE(report.goodput_bytes_per_s, 104'000);
   EXPECT_LE(report.recovery, 30s);
-  EXPECT_EQ(report.failed_writes, 0U);
 }
 
 // Equal shares of the leader site's links would allow 375 kB/s.
