@@ -126,6 +126,10 @@ TEST(Records, AChangeWritesWhatItNeeds) {
   EXPECT_LT(written(), 2500U);
   holder.tree.append(spread(~0ULL), "more");
   EXPECT_LT(written(), 16'000U);
+  const Bytes changed = Bytes(250'000, 'x') + "y" + Bytes(249'999, 'x');
+  holder.tree.put(spread(~0ULL), changed);
+  EXPECT_LT(written(), 32'000U);
+  EXPECT_EQ(holder.tree.get(spread(~0ULL)), changed);
 }
 
 // Each write of a large collection changes its head, and one of many leaves.

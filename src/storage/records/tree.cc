@@ -23,6 +23,16 @@ constexpr std::size_t kUncachedWeight = 8;
 constexpr std::size_t kChangesForEachRewrite = 4;
 constexpr std::size_t kMostUnwrittenMemory = 8 << 20;
 
+// A value with so many changed chunks is taken to be new, because comparing hashes a chunk twice.
+constexpr unsigned kMostChangedChunks = 3;
+
+bool leads_to(const Link& link, const Node& chunk) {
+  if (link.unwritten) return link.unwritten->data == chunk.data;
+  Bytes content;
+  append_content(content, chunk);
+  return content_digest(content) == link.digest;
+}
+
 bool belongs_in_a_leaf(const Node& leaf) {
   return weight(leaf) <= kMaxLeafWeight || LeafCursor(leaf).at_last();
 }
@@ -173,6 +183,7 @@ void Tree::change_leaf(Node& leaf, Range range, const Change& what) {
   LeafCursor record(leaf);
   std::vector<Link> full;
   Bytes begun;
+  BytesView added = what.value;
   std::uint64_t tag = 0;
   if (record.seek(what.key)) {
     if (what.kind == Change::kTag) return record.set_tag(leaf, what.tag);
@@ -183,18 +194,43 @@ void Tree::change_leaf(Node& leaf, Range range, const Change& what) {
       begun = record.inline_value();
       if (full.size() < chunks.size())
         begun = forest_->read(chunks.back(), range, Use::kOnce)->data;
+    } else {
+      full = overwrite_chunks(record.chunks(), added);
     }
     --root_.records;
     root_.bytes -= what.key.name.size() + record.length();
     record.erase(leaf);
   }
   if (what.kind == Change::kErase) return;
-  const BytesView rest = begun.empty() ? what.value : BytesView(begun += what.value);
+  const BytesView rest = begun.empty() ? added : BytesView(begun += added);
   const std::size_t length = full.size() * kChunkBytes + rest.size();
   ++root_.records;
   root_.bytes += what.key.name.size() + length;
   if (length > kMaxInlineBytes) unwritten_.add(rest.size());
   record.insert(leaf, what.key, tag, std::move(full), rest);
+}
+
+// This takes the chunks that replace old ones off the front of `value`. A command that changes a
+// part of a large value leaves the other chunks as they are, so those are not written again.
+std::vector<Link> Tree::overwrite_chunks(std::span<const Link> old, BytesView& value) {
+  std::vector<Link> chunks;
+  if (!forest_->suspects_.empty()) return chunks;  // Writing a damaged chunk anew heals it.
+  unsigned changed = 0;
+  for (const Link& link : old) {
+    if (value.size() < kChunkBytes || changed == kMostChangedChunks) break;
+    Node chunk{Node::Kind::kChunk, {}, Bytes(value.substr(0, kChunkBytes))};
+    value.remove_prefix(kChunkBytes);
+    if (leads_to(link, chunk)) {
+      probe<"unchanged chunk of a value is kept">();
+      forest_->changed_ += kChunkBytes;  // The server is busy all the same.
+      chunks.push_back(link);
+    } else {
+      ++changed;
+      unwritten_.add(kChunkBytes);
+      chunks.push_back(link_to(std::move(chunk)));
+    }
+  }
+  return chunks;
 }
 
 void Tree::split(Node& leaf, Range range) {

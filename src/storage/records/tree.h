@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <vector>
 
 #include "storage/records/forest.h"
@@ -72,6 +73,7 @@ class Tree {
   void change(const Change& change);
   bool change(Link& link, Range range, const Change& change);
   void change_leaf(Node& leaf, Range range, const Change& change);
+  std::vector<Link> overwrite_chunks(std::span<const Link> old, BytesView& value);
   void split(Node& leaf, Range range);
   bool join(Link& link, Range range);
   void spill();
