@@ -56,6 +56,12 @@ Bytes server_statement(const Domain& domain, Kind kind, ServerId sender, BytesVi
 }
 
 Bytes client_statement(const Domain& domain, BytesView update) {
+  Bytes out = tagged("steward/client-digest", domain.cluster_id);
+  append_u64(out, domain.epoch);
+  return out.append(crypto::sha256(update).view());
+}
+
+Bytes client_statement_before_version_10(const Domain& domain, BytesView update) {
   Bytes out = tagged("steward/client", domain.cluster_id);
   append_u64(out, domain.epoch);
   append_framed(out, update);

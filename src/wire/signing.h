@@ -26,7 +26,11 @@ Domain domain_of(const crypto::KeyDirectory& keys, std::uint64_t epoch);
 std::uint64_t epoch_tag(const Domain& domain);
 
 Bytes server_statement(const Domain& domain, Kind kind, ServerId sender, BytesView body);
+// It has the update's digest, because Ed25519 would hash a large update more slowly, and twice to
+// sign it.
 Bytes client_statement(const Domain& domain, BytesView update);
+// It has the whole update. Logs and queues from before an upgrade hold such signatures.
+Bytes client_statement_before_version_10(const Domain& domain, BytesView update);
 Bytes site_statement(const Domain& domain, SiteId site, std::uint64_t batch,
                      std::uint32_t leaf_count, const crypto::Digest& root);
 

@@ -141,7 +141,9 @@ std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
   if (owes_raise()) update.set_raise_rules(kNewestRules);
   wire::SignedUpdate out;
   out.set_update(update.SerializeAsString());
-  out.set_signature(signer_->sign(wire::client_statement(epoch_.domain, out.update())));
+  // The previous release must be able to check it if this server goes back.
+  out.set_signature(
+      signer_->sign(wire::client_statement_before_version_10(epoch_.domain, out.update())));
   return verify::CheckedUpdate{.client = key_,
                                .session = session,
                                .timestamp = timestamp,

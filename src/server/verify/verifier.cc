@@ -407,8 +407,15 @@ Status Verifier::check_client_signature(const wire::SignedUpdate& update, const 
   const Bytes statement = wire::client_statement(domain_, update.update());
   const crypto::Digest digest = crypto::sha256_parts({statement, update.signature()});
   if (cache_->contains(digest)) return {};
-  ++work.server_signatures;
-  if (!keys_->signatures->verify(client, statement, update.signature())) {
+  const auto holds = [&](bool covers_digest) {
+    ++work.server_signatures;
+    const Bytes covered = covers_digest
+                              ? statement
+                              : wire::client_statement_before_version_10(domain_, update.update());
+    return keys_->signatures->verify(client, covered, update.signature());
+  };
+  // Clients sign the digest, and servers their whole small updates.
+  if (const bool is_client = keys_->is_client(client); !holds(is_client) && !holds(!is_client)) {
     return bad_input("a client's signature does not hold");
   }
   cache_->add(digest);

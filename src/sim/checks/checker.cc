@@ -287,12 +287,15 @@ void Checker::server_executed(ServerId server, const step::Executed& executed) {
 void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
   wire::SignedUpdate outer;
   wire::Update update;
+  const auto is_signed = [&](const auto& statement) {
+    return keys_->signatures->verify(update.client(), statement(domain_, outer.update()),
+                                     outer.signature());
+  };
   const bool valid =
       outer.ParseFromString(signed_update) && update.ParseFromString(outer.update()) &&
       (keys_->is_client(update.client()) ||
        (keys_->find_server(update.client()) && update.payload().empty())) &&
-      keys_->signatures->verify(update.client(), wire::client_statement(domain_, outer.update()),
-                                outer.signature());
+      (is_signed(wire::client_statement) || is_signed(wire::client_statement_before_version_10));
   if (!valid) {
     violation("validity: sequence " + std::to_string(sequence) + " holds what no client signed");
     return;

@@ -213,7 +213,9 @@ void GlobalRenewalDriver::make_step() {
   wire::SignedUpdate out;
   out.set_update(
       wire::renewal_update(key, timestamp, step.SerializeAsString()).SerializeAsString());
-  out.set_signature(identity_->sign(wire::client_statement(epoch_.domain, out.update())));
+  // The previous release must be able to check it if this server goes back.
+  out.set_signature(
+      identity_->sign(wire::client_statement_before_version_10(epoch_.domain, out.update())));
   step_ = verify::CheckedUpdate{.client = key,
                                 .session = wire::kRenewalSession,
                                 .timestamp = timestamp,
