@@ -105,15 +105,14 @@ Suspicion::Verdict Suspicion::on_progress_timer() {
 // A skip is no expiry, so it does not double the timeout of a host that judges speed.
 Suspicion::Verdict Suspicion::on_host_suspects(View view, bool skips) {
   if (!enabled() || !incarnations_.voting() || view != view_.number()) return Verdict::kNothing;
-  const bool is_awaited = waiting() == ProgressWatch::Waiting::kNewView;
   // The peers may differ on the leaders of the last epoch and on convicts, so none skips one alone.
   const bool is_early = may_be_skipped_to(view + 1, options_, log_);
   if (skips && leaves_jointly_ && (is_early || !view_.installed())) {
+    const bool is_awaited = waiting() == ProgressWatch::Waiting::kNewView;
     const bool is_new = !suspects_until_ && (view_.installed() || is_awaited);
     return is_new ? suspect(log_.committed() + (is_early ? 0 : 1)) : Verdict::kNothing;
   }
-  if (view_.installed()) return suspect_slow_leader();
-  return skips && is_awaited ? Verdict::kLeaveView : Verdict::kNothing;
+  return view_.installed() ? suspect_slow_leader() : Verdict::kNothing;
 }
 
 Suspicion::Verdict Suspicion::suspect_slow_leader() {
