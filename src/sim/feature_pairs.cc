@@ -66,6 +66,11 @@ bool has_backlog(const RunFacts& run) {
          reached_probe("server of Steward executes batches of its backlog")(run);
 }
 
+bool has_unsynced_votes(const RunFacts& run) {
+  return reached_probe("server votes without a sync")(run) ||
+         reached_probe("server of Steward votes without a sync")(run);
+}
+
 // Blocking pops wait for signals too.
 bool has_subscribers(const RunFacts& run) {
   return run.drawn.world.has_message_users && reached_probe("client is told of a signal")(run);
@@ -108,7 +113,8 @@ std::vector<PairedFeature> paired_features() {
       {"dropped answers", reached_probe("answer to a read is dropped")},
       {"reset connections", reached_probe("message to a client is lost with its connection")},
       {"packs", reached_probe("pack executed")},
-      {"reservations", reached_probe("result outgrows its reservation")},
+      {"reserved results", reached_probe("result outgrows its reservation")},
+      {"votes without a sync", has_unsynced_votes},
       {"large values", has_large_values},
       {"fast links", drew_mechanism("fast links")},
       {"unstated links", drew_mechanism("the file states no links")},

@@ -242,7 +242,7 @@ void OrderedLog::record_agreement(View view, Actions& actions) {
 void OrderedLog::reserve_numbers(bool is_wanted, Actions& actions) {
   STEWARD_CHECK(options_.may_reserve && options_.quorums.byzantine);
   STEWARD_CHECK(options_.quorums.peers > 1 && options_.view_change_timeout > Duration(0));
-  reservation_.set_wanted(is_wanted, actions);
+  reservation_.set_wanted(is_wanted, actions.appends);
 }
 
 void OrderedLog::drop_votes() {
@@ -278,7 +278,7 @@ void OrderedLog::prepare(Sequence n, Certificate certificate, Actions& actions) 
   actions.appends.push_back({certificate_record(kPreparedRecord, n, certificate.view,
                                                 certificate.digest, certificate.proofs),
                              false});
-  reservation_.extend(certificate.view, n + options_.window, actions);
+  reservation_.extend(certificate.view, n + options_.window, actions.appends);
   at(n).prepared = std::move(certificate);
 }
 

@@ -17,27 +17,27 @@ bool Reservation::load(BytesView record) {
 }
 
 // The record follows the unsynced votes in the log, so it cannot become durable without them.
-void Reservation::set_wanted(bool is_wanted, Actions& actions) {
+void Reservation::set_wanted(bool is_wanted, std::vector<Append>& out) {
   is_wanted_ = is_wanted;
   if (is_wanted || reserved_ == abstains_through_) return;
   probe<"server releases its reservation">();
   reserved_ = abstains_through_;
-  store(actions);
+  store(out);
 }
 
-void Reservation::extend(View view, Sequence through, Actions& actions) {
+void Reservation::extend(View view, Sequence through, std::vector<Append>& out) {
   STEWARD_CHECK(view >= view_ && reserved_ >= abstains_through_);
   if (!is_wanted_ || covers(view, through)) return;
   if (std::exchange(view_, view) < view) abstains_through_ = 0;
   reserved_ = through;
-  store(actions);
+  store(out);
 }
 
-void Reservation::store(Actions& actions) const {
+void Reservation::store(std::vector<Append>& out) const {
   Bytes record;
   append_u64(record, view_);
   append_u64(record, reserved_);
-  actions.appends.push_back({{0, kReservationRecord, std::move(record)}, false});
+  out.push_back({{0, kReservationRecord, std::move(record)}, false});
 }
 
 void Reservation::encode(Bytes& out) const {

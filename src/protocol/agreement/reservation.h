@@ -1,8 +1,10 @@
-// A Reservation lets a PBFT server propose and prepare without a sync
+// A Reservation lets a server of a Byzantine site propose and prepare without a sync
 // (docs/protocols/agreement.md#one-sync-for-a-round). Its record says up to which sequence number
 // of which view the server may have cast votes that its log lacks. A server that finds the record
 // at its start casts no further vote up to there. It is not thread-safe.
 #pragma once
+
+#include <vector>
 
 #include "protocol/agreement/core.h"
 #include "protocol/agreement/reader.h"
@@ -20,15 +22,15 @@ class Reservation {
   Sequence abstains_through(View view) const { return view == view_ ? abstains_through_ : 0; }
 
   // A server that stops reserving stores that its log is complete.
-  void set_wanted(bool is_wanted, Actions& actions);
+  void set_wanted(bool is_wanted, std::vector<Append>& out);
   // The caller syncs in this step anyway. It does nothing unless a reservation is wanted.
-  void extend(View view, Sequence through, Actions& actions);
+  void extend(View view, Sequence through, std::vector<Append>& out);
 
   void encode(Bytes& out) const;
   void decode(Reader& in);
 
  private:
-  void store(Actions& actions) const;
+  void store(std::vector<Append>& out) const;
 
   bool is_wanted_ = false;
   View view_ = 0;

@@ -129,14 +129,14 @@ TEST(Reservation, ALaterReleaseDoesNotEndTheDutyToAbstain) {
 
 TEST(Reservation, HoldsForOneViewOnly) {
   Reservation reservation;
-  Actions actions;
-  reservation.set_wanted(true, actions);
-  reservation.extend(1, 9, actions);
+  std::vector<Append> appends;
+  reservation.set_wanted(true, appends);
+  reservation.extend(1, 9, appends);
   EXPECT_FALSE(reservation.covers(2, 5));
-  ASSERT_TRUE(reservation.load(actions.appends.back().record.data));
+  ASSERT_TRUE(reservation.load(appends.back().record.data));
   EXPECT_EQ(reservation.abstains_through(1), 9U);
   EXPECT_EQ(reservation.abstains_through(2), 0U);
-  reservation.extend(2, 6, actions);
+  reservation.extend(2, 6, appends);
   EXPECT_EQ(reservation.abstains_through(2), 0U);
   EXPECT_FALSE(reservation.covers(2, 7));
   EXPECT_FALSE(reservation.load("short"));

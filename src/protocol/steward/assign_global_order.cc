@@ -48,9 +48,11 @@ void AssignGlobalOrder::on_proposal(ServerId from, const SiteWordPtr& word) {
   if (context_.history.ordered(n)) return answer_again(from, n);
   if (n > context_.window_end()) return context_.reject(counters::kProposalBeyondWindow);
   const crypto::Digest digest = digest_of(*word);
-  if (word->batch) context_.history.keep_batch(n, word->batch, context_.out->appends);
+  // A site gives no Accept for its own Proposal.
+  const Sync sync = word->site == context_.options.self.site ? Sync::kLater : Sync::kNow;
+  if (word->batch) context_.history.keep_batch(n, word->batch, context_.out->appends, sync);
   if (!context_.history.batch(n, digest)) return context_.reject(counters::kProposalWithoutBatch);
-  if (!context_.history.propose(n, word, context_.out->appends)) return answer_again(from, n);
+  if (!context_.history.propose(n, word, context_.out->appends, sync)) return answer_again(from, n);
   carry(from, word);
   // One of a view that this server has left may still be ordered, but not with its vote.
   const bool votes = said.global_view() == context_.views.now.global && !context_.leads();

@@ -60,7 +60,7 @@ std::optional<Sequence> AssignSequence::next_free() const {
 std::size_t AssignSequence::room() const {
   if (!context_.leads() || !context_.is_representative() || !context_.may_prepare()) return 0;
   const auto first = next_free();
-  if (!first) return 0;
+  if (!first || context_.abstains_from(*first)) return 0;
   const Sequence last = limit();
   Sequence end = *first;
   while (end <= last && !voted(end)) ++end;
@@ -88,8 +88,12 @@ void AssignSequence::propose(const std::vector<wire::BatchPtr>& batches) {
 }
 
 void AssignSequence::vote(Sequence n, const wire::BatchPtr& batch) {
-  context_.history.keep_batch(n, batch, context_.out->appends);
-  context_.history.vote(n, {view_, batch->digest}, context_.out->appends);
+  STEWARD_CHECK(!context_.abstains_from(n));
+  const bool is_reserved = context_.reservation.covers(reservation_key(view_), n);
+  if (is_reserved) probe<"server of Steward votes without a sync">();
+  const Sync sync = is_reserved ? Sync::kLater : Sync::kNow;
+  context_.history.keep_batch(n, batch, context_.out->appends, sync);
+  context_.history.vote(n, {view_, batch->digest}, context_.out->appends, sync);
 }
 
 void AssignSequence::pre_prepare(Sequence first, std::span<const wire::BatchPtr> batches) {
@@ -99,7 +103,7 @@ void AssignSequence::pre_prepare(Sequence first, std::span<const wire::BatchPtr>
   set_view(view_, said);
   said.set_sequence(first);
   wire::BatchPtr attachment = encode_round(batches, said);
-  context_.promise_site(std::move(message), std::move(attachment));
+  context_.vote_in_site(std::move(message), std::move(attachment));
 }
 
 void AssignSequence::pre_prepare_again(Sequence n) {
@@ -117,7 +121,7 @@ void AssignSequence::advance() {
   const bool must_open = context_.is_opening() && view_.global > 0;
   const Sequence last = must_open ? 1 : std::min(limit(), context_.highest_bound());
   for (Sequence n = context_.history.aru() + 1; n <= last; ++n) {
-    if (proposed(n) || voted(n)) continue;
+    if (proposed(n) || voted(n) || context_.abstains_from(n)) continue;
     const auto digest = context_.bound(n);
     const wire::BatchPtr batch = digest ? context_.history.batch(n, *digest) : wire::make_batch({});
     if (batch) pre_prepare(n, {&batch, 1});  // else it is being fetched
@@ -141,6 +145,7 @@ bool AssignSequence::admissible(Sequence n, const crypto::Digest& digest) const 
   if (voted(n) && context_.history.find(n)->vote->digest != digest) {
     return reject(counters::kPrePrepareConflict);
   }
+  if (context_.abstains_from(n)) return reject(counters::kPrePrepareAbstained);
   return true;
 }
 
@@ -166,6 +171,7 @@ void AssignSequence::on_pre_prepare(const Message& message) {
                    context_.from_representative(message.from.server, view_of(said));
   if (!due) return context_.reject(counters::kPrePrepareOtherView);
   if (!admissible(message)) return;
+  if (proposed(said.sequence())) return_proposal(said.sequence());
   Round& round = rounds_[{last_of(said), said.following() > 0}];
   if (!round.pre_prepare) {
     round.pre_prepare = said;
@@ -179,9 +185,17 @@ void AssignSequence::on_pre_prepare(const Message& message) {
     proto::ServerMessage prepare;
     fill(said.sequence(), view_, said.digest(), *prepare.mutable_prepare());
     prepare.mutable_prepare()->set_following(said.following());
-    context_.promise_site(std::move(prepare));
+    context_.vote_in_site(std::move(prepare));
   }
   certify(round);
+}
+
+// A power cut can take the Proposal from the representative alone. Its peers do not sign that
+// again.
+void AssignSequence::return_proposal(Sequence n) {
+  if (context_.is_representative()) return;
+  const ServerId representative{context_.options.self.site, context_.representative()};
+  context_.send_word({representative}, context_.history.find(n)->proposal);
 }
 
 void AssignSequence::on_prepare(const Message& message) {
@@ -223,6 +237,8 @@ void AssignSequence::certify(const Round& round) {
       certificate.proofs.push_back(encode_round_path(*tree, i));
     }
     context_.history.prepare(n, std::move(certificate), context_.out->appends);
+    context_.reservation.extend(reservation_key(view_), n + context_.options.local_window,
+                                context_.out->appends);
     if (!context_.constrained()) probe<"opening batch prepared during a view change">();
     sign_proposal(n, digest);
   }

@@ -5,8 +5,8 @@
 // vote and the prepare certificate are in the history.
 // Messages: PrePrepare (representative to site), Prepare (each other to site); signed, since a
 // PrePrepare and quorum - 1 Prepares of others make a prepare certificate, which is evidence.
-// Durable: the vote and the batch before PrePrepare or Prepare; the certificate before the share of
-// the Proposal.
+// Durable: the vote and the batch, or a reservation of the number, before PrePrepare or Prepare;
+// the certificate and the batch before the share of the Proposal.
 // Safe: a server votes once for a sequence in a pair of views, only when it has adopted a
 // NEW_LOCAL_VIEW there, and only for what is bound, where something is. Two certificates for one
 // sequence in one pair of views would share a correct server. The Proposal takes a quorum of
@@ -67,6 +67,7 @@ class AssignSequence {
   Sequence end_of_round(Sequence n) const;
   bool admissible(Sequence n, const crypto::Digest& digest) const;
   bool admissible(const Message& pre_prepare) const;
+  void return_proposal(Sequence n);
   void certify(const Round& round);
   void sign_proposal(Sequence n, const crypto::Digest& digest);
 

@@ -37,6 +37,12 @@ bool Context::from_representative(ServerIndex from, const ViewPair& view) const 
   return installed() && view == views.now && from == representative();
 }
 
+bool Context::abstains_from(Sequence n) const {
+  if (n > reservation.abstains_through(reservation_key(views.now))) return false;
+  const History::Slot* slot = history.find(n);
+  return slot == nullptr || !slot->vote || slot->vote->view != views.now;
+}
+
 std::optional<crypto::Digest> Context::bound(Sequence n) const {
   if (const auto evidence = history.local(n, views.now.global)) return evidence->digest;
   const auto at = constraint.find(n);
@@ -78,6 +84,7 @@ bool Context::has_payloads(const EvidenceBySequence& evidence) {
 void Context::send(std::vector<ServerId> to, proto::ServerMessage body, wire::BatchPtr batch,
                    bool promise) {
   if (to.empty()) return;
+  out->sync |= promise;
   out->sends.push_back({std::move(to), std::move(body), std::move(batch), promise});
 }
 
@@ -87,6 +94,11 @@ void Context::send_site(proto::ServerMessage body, wire::BatchPtr batch, bool pr
 
 void Context::promise_site(proto::ServerMessage body, wire::BatchPtr batch) {
   send_site(std::move(body), std::move(batch), true);
+}
+
+void Context::vote_in_site(proto::ServerMessage body, wire::BatchPtr batch) {
+  STEWARD_CHECK(body.has_pre_prepare() || body.has_prepare());
+  out->sends.push_back({servers(), std::move(body), std::move(batch), true});
 }
 
 void Context::give(ServerId to, Sequence n, proto::ServerMessage body,
@@ -130,6 +142,7 @@ void Context::send_to_counterparts(const SiteWordPtr& word) {
 }
 
 void Context::sign(Sequence sequence, proto::SiteMessage body, wire::BatchPtr batch, bool at_once) {
+  out->sync = true;
   out->signs.push_back({sequence, std::move(body), std::move(batch), at_once});
 }
 

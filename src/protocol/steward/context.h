@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/agreement/reservation.h"
 #include "protocol/steward/core.h"
 #include "protocol/steward/counters.h"
 #include "protocol/steward/given_outside.h"
@@ -38,6 +39,7 @@ class Context {
   const Options options;
   Views views;
   History history;
+  agreement::Reservation reservation;  // It is keyed by `reservation_key`.
   // Constraint_Set of this global view, as one: what its leader site is bound to above the base.
   EvidenceBySequence constraint;
   // That the last global view and this local one are installed: GlobalViewChanges of a majority of
@@ -80,6 +82,9 @@ class Context {
   // Is this what the representative says in the views in which this server is?
   bool from_representative(ServerIndex from, const ViewPair& view) const;
 
+  // An earlier run may have voted on this number in the present views, and has left no record.
+  bool abstains_from(Sequence n) const;
+
   // --- what is bound
   // Who leads this global view may order nothing else there; nullopt: anything. Not for what is
   // ordered.
@@ -99,6 +104,8 @@ class Context {
             bool promise = false);
   void send_site(proto::ServerMessage body, wire::BatchPtr batch = nullptr, bool promise = false);
   void promise_site(proto::ServerMessage body, wire::BatchPtr batch = nullptr);
+  // A PrePrepare or a Prepare rests only on its record or on a reservation, so it forces no sync.
+  void vote_in_site(proto::ServerMessage body, wire::BatchPtr batch = nullptr);
   // A batch that was asked for; not when this server was given much since the last tick, nor again
   // to one of another site.
   void give(ServerId to, Sequence n, proto::ServerMessage body, const wire::BatchPtr& batch);
@@ -123,7 +130,7 @@ class Context {
   void follow_word(View view, const SiteWordPtr& word);
 };
 
-// Records of no sequence.
+// Records of no sequence, apart from agreement::kReservationRecord.
 enum StateRecord : std::uint8_t {
   kViewsRecord = 1,
   kGlobalProofRecord,
@@ -134,6 +141,9 @@ enum StateRecord : std::uint8_t {
   kStableRecord,
   kNewLocalViewRecord,
 };
+
+// Neither of a server's views ever falls, so their sum tells its pairs apart.
+inline View reservation_key(const ViewPair& view) { return view.global + view.local; }
 
 template <class Message>
 ViewPair view_of(const Message& message) {

@@ -5,6 +5,7 @@
 
 #include "common/backoff.h"
 #include "common/check.h"
+#include "protocol/agreement/ordered_log.h"
 #include "protocol/steward/assign_global_order.h"
 #include "protocol/steward/assign_sequence.h"
 #include "protocol/steward/construct_local_constraint.h"
@@ -69,6 +70,9 @@ class StewardCore : public Core {
   void on(const SnapshotInstalled& event) { reconciliation_.on_snapshot(event.checkpoint); }
   void on(const SnapshotGone& event) { reconciliation_.on_snapshot_gone(event.sequence); }
   void on(const Recalled& event) { reconciliation_.on_recalled(event); }
+  void on(const ReserveNumbers& event) {
+    context_.reservation.set_wanted(event.is_wanted, context_.out->appends);
+  }
 
   void receive(const std::shared_ptr<const Message>& message);
   void receive_from_site(const std::shared_ptr<const Message>& message);
@@ -158,6 +162,8 @@ bool StewardCore::load_state(const agreement::Record& record) {
       return reconciliation_.load(record);
     case kNewLocalViewRecord:
       return local_constraint_.load(record);
+    case agreement::kReservationRecord:
+      return context_.reservation.load(record.data);
     default:
       return false;
   }

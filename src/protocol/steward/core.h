@@ -94,6 +94,7 @@ struct TermOver {
 struct SiteTermOver {
   bool is_over = false;
 };
+using agreement::ReserveNumbers;
 // The host's state at this sequence has this digest and is durable.
 struct CheckpointTaken {
   Sequence sequence = 0;
@@ -117,14 +118,14 @@ struct Recalled {
 
 using Event = std::variant<Received, Heard, Propose, TimerFired, WorkExpected, Progressed,
                            SuspectRepresentative, TermOver, SiteTermOver, CheckpointTaken,
-                           SnapshotInstalled, SnapshotGone, Recalled>;
+                           SnapshotInstalled, SnapshotGone, Recalled, ReserveNumbers>;
 
 // To servers of the own site or another one; `to` may hold the sender itself.
 struct Send {
   std::vector<ServerId> to;
   proto::ServerMessage body;
   wire::BatchPtr batch;
-  bool promise = false;  // leaves once every append of this and earlier steps is durable
+  bool promise = false;  // It leaves once the syncs of this and earlier steps have ended.
 };
 // A site's word to servers of any site.
 struct SendWord {
@@ -146,6 +147,7 @@ struct FetchSnapshot {
 
 struct Actions {
   std::vector<agreement::Append> appends;
+  bool sync = false;  // A promise of this step may rest on the lazy appends of earlier ones.
   std::vector<Send> sends;
   std::vector<SendWord> words;
   std::vector<Sign> signs;

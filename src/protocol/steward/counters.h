@@ -35,6 +35,9 @@ inline constexpr metrics::Counter kPrePrepareBeyondWindow{{
 inline constexpr metrics::Counter kPrePrepareNotBound{{
     "hierarchy_pre_prepare_not_bound", kMessages, "pre-prepare: another is bound",
     "A Pre-Prepare differs from the batch that the view binds."}};
+inline constexpr metrics::Counter kPrePrepareAbstained{{
+    "hierarchy_pre_prepare_abstained", kMessages, "pre-prepare: abstains after a crash",
+    "This server may have voted in the slot before it crashed."}};
 inline constexpr metrics::Counter kPrePrepareConflict{{
     "hierarchy_pre_prepare_conflict", kMessages, "pre-prepare: voted for another",
     "This server has voted for another batch in the slot."}};

@@ -74,15 +74,15 @@ crypto::Digest digest_of(const SiteWord& word) {
 
 // --- records
 
-void History::put(Sequence n, std::uint8_t kind, Bytes data, Appends& out) const {
-  out.push_back({{n, kind, std::move(data)}, false});
+void History::put(Sequence n, std::uint8_t kind, Bytes data, Appends& out, Sync sync) const {
+  out.push_back({{n, kind, std::move(data)}, sync == Sync::kLater});
 }
 
 void History::put_evidence(Sequence n, std::uint8_t kind, const std::optional<Evidence>& evidence,
                            Appends& out) const {
   proto::Evidence encoded;
   if (evidence) encode(n, *evidence, true, encoded);
-  put(n, kind, encoded.SerializeAsString(), out);
+  put(n, kind, encoded.SerializeAsString(), out, Sync::kNow);
 }
 
 bool History::load(std::span<const agreement::Record> records, Sequence executed) {
@@ -183,26 +183,26 @@ std::optional<Evidence> History::best(Sequence n) const {
 
 // --- writing
 
-void History::keep_batch(Sequence n, const wire::BatchPtr& batch, Appends& out) {
+void History::keep_batch(Sequence n, const wire::BatchPtr& batch, Appends& out, Sync sync) {
   if (n <= horizon_ || this->batch(n, batch->digest)) return;
   Slot& slot = slots_[n];
   const auto place = free_place(slot);
   if (!place) return;  // certificates for more batches than there can be
   slot.batches[*place] = batch;
-  put(n, *place, batch->encoded, out);
+  put(n, *place, batch->encoded, out, sync);
 }
 
 void History::need_no_batches() {
   for (auto& [n, slot] : slots_) slot.needed.clear();
 }
 
-void History::vote(Sequence n, const Vote& vote, Appends& out) {
+void History::vote(Sequence n, const Vote& vote, Appends& out, Sync sync) {
   slots_[n].vote = vote;
   proto::VoteRecord record;
   record.set_global_view(vote.view.global);
   record.set_local_view(vote.view.local);
   record.set_digest(vote.digest.str());
-  put(n, kVote, record.SerializeAsString(), out);
+  put(n, kVote, record.SerializeAsString(), out, sync);
 }
 
 void History::prepare(Sequence n, Evidence certificate, Appends& out) {
@@ -211,7 +211,7 @@ void History::prepare(Sequence n, Evidence certificate, Appends& out) {
   put_evidence(n, kPrepared, slot.prepared, out);
 }
 
-bool History::propose(Sequence n, const SiteWordPtr& proposal, Appends& out) {
+bool History::propose(Sequence n, const SiteWordPtr& proposal, Appends& out, Sync sync) {
   if (ordered(n)) return false;
   Slot& slot = slots_[n];
   const proto::Proposal& said = proposal->body.proposal();
@@ -219,7 +219,7 @@ bool History::propose(Sequence n, const SiteWordPtr& proposal, Appends& out) {
     return false;
   }
   slot.proposal = proposal;
-  put(n, kProposal, proposal->certificate, out);
+  put(n, kProposal, proposal->certificate, out, sync);
   return true;
 }
 
@@ -253,7 +253,7 @@ void History::order(Sequence n, const SiteWordPtr& proposal,
   Slot& slot = slots_[n];
   if (slot.proposal != proposal) {
     slot.proposal = proposal;
-    put(n, kProposal, proposal->certificate, out);
+    put(n, kProposal, proposal->certificate, out, Sync::kLater);
   }
   slot.ordered = true;
   slot.accepts.clear();
@@ -262,7 +262,7 @@ void History::order(Sequence n, const SiteWordPtr& proposal,
     slot.accepts[accept->site] = accept;
     record.add_proofs(accept->certificate);
   }
-  put(n, kOrdered, record.SerializeAsString(), out);
+  put(n, kOrdered, record.SerializeAsString(), out, Sync::kLater);
 }
 
 std::optional<agreement::Commit> History::take_ordered() {

@@ -1,6 +1,6 @@
 // What a server knows of each sequence: Local_History and Global_History of the journal paper in
 // one (SPEC 1.4). Evidence of the current global view is the local history; what is older, the
-// global one. Every change is a record, durable before what it lets the server say.
+// global one. Every change is a record. It is lazy if no vote of the same step rests on it.
 //
 // A slot holds at once: the server's own vote in its site; the prepare certificate of the current
 // global view; the best one of earlier global views, which goes on to count until the sequence is
@@ -23,6 +23,8 @@
 namespace steward::hierarchy {
 
 using Appends = std::vector<agreement::Append>;
+
+enum class Sync : std::uint8_t { kNow, kLater };
 
 class History {
  public:
@@ -58,17 +60,17 @@ class History {
   std::optional<Evidence> best(Sequence n) const;
 
   // Stays as long as the slot refers to it, or it is needed; else until the place is.
-  void keep_batch(Sequence n, const wire::BatchPtr& batch, Appends& out);
+  void keep_batch(Sequence n, const wire::BatchPtr& batch, Appends& out, Sync sync = Sync::kNow);
   void need_batch(Sequence n, const crypto::Digest& digest) { slots_[n].needed.insert(digest); }
   void need_no_batches();
-  void vote(Sequence n, const Vote& vote, Appends& out);
+  void vote(Sequence n, const Vote& vote, Appends& out, Sync sync = Sync::kNow);
   void prepare(Sequence n, Evidence certificate, Appends& out);
   // Kept if it is of a higher view than the one there; true if so.
-  bool propose(Sequence n, const SiteWordPtr& proposal, Appends& out);
+  bool propose(Sequence n, const SiteWordPtr& proposal, Appends& out, Sync sync = Sync::kNow);
   bool accept(Sequence n, const SiteWordPtr& accept);  // durable with order()
   // The Accepts that count with the Proposal of the slot.
   std::vector<SiteWordPtr> agreeing(Sequence n) const;
-  // This Proposal and these Accepts order it.
+  // This Proposal and these Accepts order it. Other sites hold the evidence, so that needs no sync.
   void order(Sequence n, const SiteWordPtr& proposal, const std::vector<SiteWordPtr>& accepts,
              Appends& out);
   // The next that is ordered and whose batch is here.
@@ -85,7 +87,7 @@ class History {
   void forget(Sequence n);
 
  private:
-  void put(Sequence n, std::uint8_t kind, Bytes data, Appends& out) const;
+  void put(Sequence n, std::uint8_t kind, Bytes data, Appends& out, Sync sync) const;
   void put_evidence(Sequence n, std::uint8_t kind, const std::optional<Evidence>& evidence,
                     Appends& out) const;
   bool load_one(const agreement::Record& record);

@@ -2,13 +2,32 @@
 
 #include <algorithm>
 
+#include "common/probe.h"
+
 namespace steward::hierarchy {
 
 void LocalViewChange::follow(bool time_is_up) {
   const View next = context_.views.now.local + 1;
-  const View wanted = time_is_up || suspected_ == next || after_term_ == next ? next : next - 1;
+  const bool wants_next =
+      time_is_up || suspected_ == next || after_term_ == next || withholds_vote() || has_resigned();
+  const View wanted = wants_next ? next : next - 1;
   if (wanted < next) on_standing(context_.options.self.server, wanted);
   if (std::exchange(context_.wanted.local, wanted) < wanted && wanted == next) say();
+}
+
+// The next view ends the abstention, and the site may need this server's vote.
+bool LocalViewChange::withholds_vote() const {
+  const Sequence last = context_.reservation.abstains_through(reservation_key(context_.views.now));
+  if (!context_.work_expected || last <= context_.history.aru()) return false;
+  probe<"restarted server of Steward abstains">();
+  return true;
+}
+
+// The representative can end its view anyway, by proposing nothing.
+bool LocalViewChange::has_resigned() const {
+  if (!context_.leads() || context_.representative() == context_.options.self.server) return false;
+  const auto said = said_.find(context_.representative());
+  return said != said_.end() && said->second.view > context_.views.now.local;
 }
 
 void LocalViewChange::say() {

@@ -8,6 +8,8 @@
 // A server's patience ends when its own time-out has run (until something new is executed) or when
 // the representative passes over somebody (until the view changes). Until enough others wait as
 // well it stays in the view, and votes there: so it is never out of it alone, whatever it was told.
+// In the leader site, its patience also ends while it abstains after a crash, or while the
+// representative itself waits for the next view.
 // New_Reps of a quorum for a view or above install that view. Whoever has them shows them to all.
 // Durable: the view, with its proof, before anything is said in it. A New_Rep promises nothing.
 // Safe: views only name who proposes; what a server may do in them begins with its reports
@@ -48,6 +50,8 @@ class LocalViewChange {
     Bytes header;
   };
 
+  bool withholds_vote() const;
+  bool has_resigned() const;
   void say();
   void install(View view);
   void adopt_if_proven(const std::map<ServerIndex, Said>& said);

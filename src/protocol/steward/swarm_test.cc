@@ -66,12 +66,27 @@ TEST_P(Swarms, WhateverBreaksAllIsExecutedInTheEnd) {
     options.faults = GetParam().faults;
     options.seed = seed;
     options.opens_with_empty_batch = seed % 2 == 0;
+    options.reserves = seed % 3 > 0;
     Sites sites(options);
     trouble(sites, options);
     heal(sites, options);
     sites.ask(3);
     ASSERT_TRUE(sites.run_until_done(300s)) << "seed " << seed << sites.standings();
   }
+}
+
+TEST(StewardReservations, ARestartedRepresentativeIsReplacedWithoutATimeout) {
+  SitesOptions options;
+  options.reserves = true;
+  options.t1 = 10s;
+  Sites sites(options);
+  sites.ask(1);
+  ASSERT_TRUE(sites.run_until_done(1s));
+  sites.crash({0, 0});
+  sites.restart({0, 0});
+  sites.ask(1);
+  EXPECT_TRUE(sites.run_until_done(1s)) << sites.standings();
+  EXPECT_EQ(sites.core({0, 0}).progress().view, (ViewPair{0, 1}));
 }
 
 INSTANTIATE_TEST_SUITE_P(Sizes, Swarms,

@@ -19,7 +19,7 @@ steward_library(ordering
     composed/leader_pace.cc composed/leader_site_pace.cc composed/link_arrivals.cc
     composed/link_pace.cc composed/link_schedule.cc composed/brake.cc
     proposal_spacing.cc composed/spare_events.cc pace/offer_credit.cc
-    composed/forward_inquiries.cc composed/shown_events.cc
+    composed/forward_inquiries.cc composed/shown_events.cc reservation_need.cc
   DEPS steward_verify steward_config HEADERS wire JOINED)
 steward_test(ordering
   SOURCES awaited_test.cc recovery/births_test.cc empty_batches_test.cc evidence_keeper_test.cc

@@ -70,31 +70,16 @@ bool holds_prepared_batch(const Disk& disk, Sequence n) {
   return false;
 }
 
-// After a crash, the server would abstain from this place.
-template <class Vote>
-bool is_reserved(const Disk& disk, const Vote& vote) {
-  if (!std::same_as<Vote, wire::PrePrepare> && !std::same_as<Vote, wire::Prepare>) return false;
-  const Bytes* found = disk.find(step::layout::record_key(0, agreement::kReservationRecord));
-  return found != nullptr && read_u64(*found, 0) == vote.view() &&
-         read_u64(*found, sizeof(View)) >= vote.sequence();
-}
-
 template <class Vote>
 std::optional<std::string> missing_for_proposal(const Disk& disk, const Vote& vote) {
   if (installed_view(disk) < vote.view()) return "the view";
+  const bool is_pbft = std::same_as<Vote, wire::PrePrepare> || std::same_as<Vote, wire::Prepare>;
   if (!remembers<wire::ProposedRecord>(disk, vote, agreement::kProposedRecord) &&
-      !is_reserved(disk, vote)) {
+      !(is_pbft && is_reserved(disk, vote.view(), vote.sequence()))) {
     return "the proposal";
   }
   if (!holds_prepared_batch(disk, vote.sequence())) return "the batch of its certificate";
   return std::nullopt;
-}
-
-// Of the checkpoint whose pages it holds.
-Sequence snapshot(const Disk& disk) {
-  const Bytes* found = disk.find(step::layout::snapshot_key());
-  wire::SnapshotMarker marker;
-  return found != nullptr && marker.ParseFromString(*found) ? marker.sequence() : 0;
 }
 
 std::optional<std::string> missing_for_checkpoint(const Disk& disk, const wire::Checkpoint& vote) {
@@ -102,7 +87,7 @@ std::optional<std::string> missing_for_checkpoint(const Disk& disk, const wire::
   const auto own =
       read<wire::StableCheckpoint>(disk, vote.sequence(), agreement::kCheckpointRecord);
   if (!own || own->digest() != vote.digest()) return "the own checkpoint";
-  if (snapshot(disk) < vote.sequence()) return "the pages of the checkpoint";
+  if (snapshot_on(disk) < vote.sequence()) return "the pages of the checkpoint";
   return std::nullopt;
 }
 
@@ -110,12 +95,23 @@ std::optional<std::string> missing_for_report(const Disk& disk, const Bytes& enc
   wire::TrustedSiteMessage message;
   (void)message.ParseFromString(encoded);
   for (const wire::StateAt& checkpoint : message.report().checkpoints()) {
-    if (snapshot(disk) < checkpoint.sequence()) return "the pages of the checkpoint";
+    if (snapshot_on(disk) < checkpoint.sequence()) return "the pages of the checkpoint";
   }
   return std::nullopt;
 }
 
 }  // namespace
+
+Sequence snapshot_on(const Disk& disk) {
+  const Bytes* found = disk.find(step::layout::snapshot_key());
+  wire::SnapshotMarker marker;
+  return found != nullptr && marker.ParseFromString(*found) ? marker.sequence() : 0;
+}
+
+bool is_reserved(const Disk& disk, View view, Sequence n) {
+  const Bytes* found = disk.find(step::layout::record_key(0, agreement::kReservationRecord));
+  return found != nullptr && read_u64(*found, 0) == view && read_u64(*found, sizeof(View)) >= n;
+}
 
 std::optional<std::string> not_durable(const step::Outgoing& outgoing, const Disk& disk) {
   if (const auto body = hierarchy_in(outgoing)) return not_durable_in_hierarchy(*body, disk);
@@ -146,7 +142,7 @@ std::optional<std::string> not_durable(const step::Outgoing& outgoing, const Dis
 }
 
 bool holds_batch(const Disk& disk, LocalProtocol protocol, Sequence sequence) {
-  if (sequence <= std::max(stable(disk), snapshot(disk))) return true;
+  if (sequence <= std::max(stable(disk), snapshot_on(disk))) return true;
   const RecordKind voted =
       protocol == LocalProtocol::kPbft ? agreement::kPreparedRecord : agreement::kProposedRecord;
   const auto found = [&](RecordKind kind) {

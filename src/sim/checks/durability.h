@@ -18,4 +18,9 @@ std::optional<std::string> not_durable(const step::Outgoing& outgoing, const Dis
 // state with it?
 bool holds_batch(const Disk& disk, LocalProtocol protocol, Sequence sequence);
 
+// A server that starts on this disk has executed up to this sequence number.
+Sequence snapshot_on(const Disk& disk);
+// This returns true if a server that starts on this disk abstains from that place.
+bool is_reserved(const Disk& disk, View view, Sequence n);
+
 }  // namespace steward::sim

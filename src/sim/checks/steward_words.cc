@@ -5,6 +5,7 @@
 #include "protocol/steward/context.h"
 #include "protocol/steward/rounds.h"
 #include "server/step/store_layout.h"
+#include "sim/checks/durability.h"
 #include "wire/site.pb.h"
 
 namespace steward::sim {
@@ -30,6 +31,9 @@ std::optional<std::string> missing_for_vote(const Disk& disk, const Vote& vote) 
   std::vector<crypto::Digest> digests;
   for (Sequence n = vote.sequence(); n <= hierarchy::last_of(vote); ++n) {
     if (stable && stable->batch() >= n) continue;
+    // A server that executes its backlog discards its log below its own snapshot.
+    if (snapshot_on(disk) >= n) continue;
+    if (is_reserved(disk, hierarchy::reservation_key(hierarchy::view_of(vote)), n)) continue;
     const auto record = read<proto::VoteRecord>(disk, n, kVoteRecord);
     if (!record || view_pair(*record) < view_pair(vote)) return "the vote";
     if (view_pair(*record) > view_pair(vote)) continue;

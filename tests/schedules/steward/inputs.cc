@@ -54,10 +54,17 @@ hierarchy::SiteWordPtr sign_as(SiteId site, const proto::SiteMessage& body,
 
 hierarchy::Received message_from(SiteId site, const proto::ServerMessage& body,
                                  const wire::BatchPtr& batch) {
+  return message_from({site, 0}, kOneServer, body, batch);
+}
+
+hierarchy::Received message_from(ServerId from, const Quorums& size,
+                                 const proto::ServerMessage& body, const wire::BatchPtr& batch) {
   wire::SignedHeader header;
-  header.set_site(site);
+  header.set_site(from.site);
+  header.set_server(from.server);
   header.set_body(body.SerializeAsString());
-  const auto message = hierarchy::decode_message(shape_at(site), AllValid(), {site, 0}, header,
+  const hierarchy::Shape shape{from.site, std::vector(kSites, size)};
+  const auto message = hierarchy::decode_message(shape, AllValid(), from, header,
                                                  batch ? batch->encoded : Bytes(), false);
   if (!message) throw Violation("A server has sent " + message.error().message + ".");
   return {TestVerifier::vouch(*message)};

@@ -51,6 +51,9 @@ hierarchy::SiteWordPtr sign_as(SiteId site, const proto::SiteMessage& body,
                                const wire::BatchPtr& batch = nullptr);
 hierarchy::Received message_from(SiteId site, const proto::ServerMessage& body,
                                  const wire::BatchPtr& batch = nullptr);
+// All sites have this size.
+hierarchy::Received message_from(ServerId from, const Quorums& size,
+                                 const proto::ServerMessage& body, const wire::BatchPtr& batch);
 
 // Gives each distinct input a number.
 class Inputs {

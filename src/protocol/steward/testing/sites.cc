@@ -227,10 +227,12 @@ void Sites::drain(ServerId server, Actions actions) {
   EXPECT_GE(view, one.reached) << to_string(server) << " goes back";
   for (agreement::Append& append : actions.appends) {
     one.disk.push_back({std::move(append.record), std::nullopt, std::nullopt});
+    actions.sync |= !append.lazy;
   }
+  if (actions.sync) one.awaited = one.disk.size();
   if (actions.truncate) one.disk.push_back({std::nullopt, actions.truncate, std::nullopt});
   const auto hold = [&](std::function<void()> run) {
-    one.held.push_back({one.disk.size(), std::move(run)});
+    one.held.push_back({one.awaited, std::move(run)});
   };
   for (Send& send : actions.sends) {
     const auto say = [this, server, send] {
@@ -266,11 +268,12 @@ void Sites::drain(ServerId server, Actions actions) {
       node.state = states_.at(sequence);
       node.updates = updates_.at(sequence);
       node.disk.push_back({std::nullopt, std::nullopt, std::pair{sequence, node.state}});
+      node.awaited = node.disk.size();
       step(server, SnapshotInstalled{word});
       tell_progress(server);
     });
   }
-  if (one.disk.size() > one.synced || !one.held.empty()) {
+  if (one.awaited > one.synced || !one.held.empty()) {
     const auto most = static_cast<std::uint64_t>(options_.max_sync.count());
     schedule(server, Duration(random_() % (most + 1)), [this, server] { sync(server); });
   }
@@ -281,7 +284,8 @@ void Sites::drain(ServerId server, Actions actions) {
 
 void Sites::sync(ServerId server) {
   Node& one = node(server);
-  one.synced = one.disk.size();
+  one.synced = std::max(one.synced, one.awaited);
+  for (const Held& held : one.held) one.synced = std::max(one.synced, held.after);
   one.reached = one.core->progress().view;
   for (Held& held : std::exchange(one.held, {})) held.run();
 }
@@ -294,7 +298,7 @@ void Sites::crash(ServerId server) {
   one.timers.clear();
   one.offered.clear();
   one.disk.resize(one.synced + random_() % (one.disk.size() - one.synced + 1));
-  one.synced = one.disk.size();
+  one.synced = one.awaited = one.disk.size();
 }
 
 void Sites::restart(ServerId server) {
@@ -322,6 +326,7 @@ void Sites::restart(ServerId server) {
   one.updates = one.executed == 0 ? 0 : updates_.at(one.executed);
   one.core->start(actions);
   drain(server, std::move(actions));
+  if (options_.reserves) step(server, ReserveNumbers{true});
   tell_progress(server);
   tell_work(server);
 }

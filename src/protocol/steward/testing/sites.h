@@ -46,6 +46,7 @@ struct SitesOptions {
   std::set<ServerId> liars;
   bool aggregates = true;
   bool opens_with_empty_batch = false;
+  bool reserves = false;
 };
 
 class Sites {
@@ -109,6 +110,7 @@ class Sites {
     std::unique_ptr<Core> core;
     std::vector<Write> disk;
     std::size_t synced = 0;
+    std::size_t awaited = 0;  // Promises wait for so many writes. The later ones are lazy.
     std::vector<Held> held;
     Sequence executed = 0;
     std::uint64_t updates = 0;

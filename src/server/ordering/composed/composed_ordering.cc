@@ -507,9 +507,9 @@ void ComposedOrdering::ask_for_checkpoints() {
 }
 
 void ComposedOrdering::propose() {
-  // An older release would not abstain, so a server reserves only once none can open its store.
-  const bool may_reserve = !is_stopping_ && state_.application.rules().is(Rules::newest());
-  if (const auto change = agreement_.follow_load(may_reserve)) executor_.step(*change);
+  if (const auto change = agreement_.reservation_need().follow(state_.application.rules())) {
+    executor_.step(*change);
+  }
   const agreement::Progress wide = machine_.wide();
   shared_.spacing.follow({wide.leader == epoch_.self.site && !wide.changing,
                           machine_.wide_agreement().core().highest_proposed(), wide.committed});

@@ -49,7 +49,7 @@ class ComposedOrdering final : public Ordering {
     window_.rest(std::move(clients), std::move(liable));
   }
   bool hand_over() override { return shared_.lead.hand_over(); }
-  void prepare_stop() override { is_stopping_ = true; }
+  void prepare_stop() override { agreement_.reservation_need().prepare_stop(); }
   void move_lead(const wire::LeadRequest& request) override { shared_.lead.on_request(request); }
   void on_peer_loss(ServerId peer, bool is_lost) override;
   void finish_step() override;
@@ -154,7 +154,6 @@ class ComposedOrdering final : public Ordering {
   // The leader of this view has starved a queue during the restart handshake.
   std::optional<View> starved_in_;
   bool has_started_ = false;
-  bool is_stopping_ = false;
   bool work_expected_ = false;  // as the core was last told
   Sequence executed_ = 0;       // The service had come so far in the last step.
 };

@@ -11,16 +11,6 @@
 namespace steward::ordering {
 namespace {
 
-// A server is busy while it commits so many batches in this time. The ticks of agreed time are
-// fewer.
-constexpr std::size_t kBusyBatches = 4;
-constexpr Duration kBusyTime = 750ms;
-
-// A lone server has no next view, so it would abstain for ever.
-bool may_reserve(const SiteConfig& site) {
-  return site.protocol == LocalProtocol::kPbft && site.servers.size() > 1;
-}
-
 bool needs_signature(const wire::AgreementMessage& body) {
   return body.has_pre_prepare() || body.has_prepare() || body.has_commit() ||
          body.has_checkpoint() || body.has_view_change() || body.has_new_view();
@@ -51,7 +41,7 @@ Status SiteAgreement::open(const std::vector<agreement::Record>& log, const Voti
   options.since = gate.memory_since();
   options.born = gate.births();
   const bool is_pbft = epoch_.site().protocol == LocalProtocol::kPbft;
-  options.may_reserve = may_reserve(epoch_.site());
+  options.may_reserve = reservation_need_.is_possible();
   auto core = agreement::open_core(
       is_pbft ? agreement::Protocol::kPbft : agreement::Protocol::kPaxos, options, log);
   if (!core) return core.error();
@@ -70,18 +60,8 @@ SiteAgreement::Decisions SiteAgreement::replay() {
 SiteAgreement::Decisions SiteAgreement::step(agreement::Event event) {
   agreement::Actions actions;
   core_->step(std::move(event), actions);
-  commit_times_.insert(commit_times_.end(), actions.commits.size(), box_.now());
-  while (commit_times_.size() > kBusyBatches) commit_times_.pop_front();
+  reservation_need_.on_committed(actions.commits.size());
   return perform(std::move(actions));
-}
-
-// A quiet server has few syncs to save, and without a reservation its crash costs no view change.
-std::optional<agreement::ReserveNumbers> SiteAgreement::follow_load(bool is_allowed) {
-  const bool is_busy =
-      commit_times_.size() == kBusyBatches && box_.now() - commit_times_.front() < kBusyTime;
-  const bool is_wanted = is_allowed && is_busy && may_reserve(epoch_.site());
-  if (std::exchange(reserves_, is_wanted) == is_wanted) return std::nullopt;
-  return agreement::ReserveNumbers{is_wanted};
 }
 
 SiteAgreement::Decisions SiteAgreement::perform(agreement::Actions actions) {

@@ -2,7 +2,6 @@
 // messages and timers, and returns its decisions. Not thread-safe.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -12,6 +11,7 @@
 #include "server/ordering/composed/checkpoint_votes.h"
 #include "server/ordering/epoch_config.h"
 #include "server/ordering/recovery/voting_gate.h"
+#include "server/ordering/reservation_need.h"
 
 namespace steward::ordering {
 
@@ -33,9 +33,7 @@ class SiteAgreement {
   // Makes the peers answer with their stable checkpoint, if that is above `stored`.
   void ask_for_certificate(Sequence stored);
 
-  // A busy PBFT server reserves sequence numbers if that `is_allowed`. This returns the event to
-  // step if the core has to begin or stop that.
-  std::optional<agreement::ReserveNumbers> follow_load(bool is_allowed);
+  ReservationNeed& reservation_need() { return reservation_need_; }
 
   // Returns the proposed batches that the core has given up since the last call.
   agreement::Released take_released() { return std::exchange(released_, {}); }
@@ -61,8 +59,7 @@ class SiteAgreement {
   std::unique_ptr<agreement::Core> core_;
   CheckpointVotes checkpoint_votes_;
   agreement::Released released_;
-  std::deque<Duration> commit_times_;  // of the last few batches
-  bool reserves_ = false;
+  ReservationNeed reservation_need_{epoch_, box_};
 };
 
 }  // namespace steward::ordering

@@ -31,18 +31,19 @@ TEST_F(SiteAgreementTest, ProposesOnlyWhenItMayVoteAndAfterASyncedWrite) {
 }
 
 TEST_F(SiteAgreementTest, ReservesOnlyWhileItIsBusyAndAllowedTo) {
+  ReservationNeed& need = agreement_.reservation_need();
   const wire::BatchPtr batch = wire::make_batch({});
   for (Sequence n = 1; n <= 4; ++n) {
-    EXPECT_FALSE(agreement_.follow_load(true));
+    EXPECT_FALSE(need.follow(Rules::newest()));
     wire::AgreementMessage body;
     agreement::fill_ballot(*body.mutable_committed(), {0, n, batch->digest});
     (void)agreement_.step(TestVerifier::vouch({1, body, batch, {}}));
   }
-  EXPECT_FALSE(agreement_.follow_load(false));
-  EXPECT_TRUE(agreement_.follow_load(true).value().is_wanted);
-  EXPECT_FALSE(agreement_.follow_load(true));
+  EXPECT_FALSE(need.follow(Rules(9)));
+  EXPECT_TRUE(need.follow(Rules::newest()).value().is_wanted);
+  EXPECT_FALSE(need.follow(Rules::newest()));
   box_.set_time(box_.now() + 1s);
-  EXPECT_FALSE(agreement_.follow_load(true).value().is_wanted);
+  EXPECT_FALSE(need.follow(Rules::newest()).value().is_wanted);
 }
 
 TEST_F(SiteAgreementTest, AsksForACertificateAboveTheStoredOne) {

@@ -56,6 +56,15 @@ TEST_F(StartWaitTest, AServerThatForgotNothingOnlyCatchesUpWhateverOneLiarSays) 
   EXPECT_TRUE(ends_at(15));
 }
 
+TEST_F(StartWaitTest, ALaterAnswerCanLowerThePositionButNotRaiseIt) {
+  quorum_answers(1, answer(11, 10));
+  quorum_answers(2, answer(10, 10));
+  EXPECT_FALSE(ends_at(10));
+  quorum_answers(1, answer(10, 10));
+  quorum_answers(2, answer(20, 10));
+  EXPECT_TRUE(ends_at(10));
+}
+
 TEST_F(StartWaitTest, ALaterViewHasToBeEntered) {
   wire::StartAnswer later = answer(10, 10);
   later.set_view(1);

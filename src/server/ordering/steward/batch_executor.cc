@@ -94,6 +94,8 @@ void BatchExecutor::report_execution() {
 
 void BatchExecutor::perform(hierarchy::Actions actions) {
   write_log(actions.appends, actions.truncate, box_);
+  box_.output().sync |= actions.sync;
+  if (!replaying_) reservation_need_.on_committed(actions.commits.size());
   for (hierarchy::Send& one : actions.sends) {
     if (withholds_far_requests_ && one.body.has_standing()) {
       std::erase_if(one.to, [this](ServerId to) { return to.site != epoch_.self.site; });

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "server/ordering/flow_control.h"
+#include "server/ordering/reservation_need.h"
 #include "server/ordering/steward/global_renewals.h"
 #include "server/ordering/steward/site_messages.h"
 #include "server/ordering/steward/update_pool.h"
@@ -57,6 +58,7 @@ class BatchExecutor {
   NewUpdates take_new_updates() { return std::exchange(new_updates_, {}); }
 
   const hierarchy::Core& core() const { return *core_; }
+  ReservationNeed& reservation_need() { return reservation_need_; }
   void check_invariants() const;
 
  private:
@@ -71,6 +73,7 @@ class BatchExecutor {
   const step::ReplicatedState state_;
   step::Outbox& box_;
   std::unique_ptr<hierarchy::Core> core_;
+  ReservationNeed reservation_need_{epoch_, box_};
   bool replaying_ = false;
   bool withholds_far_requests_ = false;
   NewUpdates new_updates_;

@@ -380,6 +380,9 @@ EmptyBatches::Position IntegratedOrdering::position() const {
 
 // While the site agrees on one round, the next one waits until it is half full.
 void IntegratedOrdering::propose() {
+  if (const auto change = executor_.reservation_need().follow(state_.order.rules())) {
+    executor_.step(*change);
+  }
   follow_proposals(0);
   while (pool_.has_pending()) {
     const std::size_t room = room_in_round();

@@ -44,6 +44,7 @@ class IntegratedOrdering final : public Ordering {
     window_.rest(std::move(clients), std::move(liable));
   }
   bool hand_over() override { return shared_.lead.hand_over(); }
+  void prepare_stop() override { executor_.reservation_need().prepare_stop(); }
   void move_lead(const wire::LeadRequest& request) override { shared_.lead.on_request(request); }
   void on_peer_loss(ServerId peer, bool is_lost) override {
     shared_.conditions.on_loss(peer, Conditions::Loss::kClosed, is_lost);
