@@ -1,6 +1,7 @@
 #include "client/window_choice.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/probe.h"
 
@@ -50,10 +51,11 @@ void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at,
   follow_queue(asked_at, now);
   // Without an estimate, the distance says nothing about the delay.
   const std::uint64_t distance = window.stamp == 0 ? 0 : window.distance_to(agreed);
-  if (window.contains(agreed)) {
+  const auto waited_ms = static_cast<std::uint64_t>((now - asked_at) / 1ms);
+  const bool is_refused = !window.contains(agreed);
+  if (!is_refused) {
     if (window.margin_ms <= widened_ms_) widen_for(distance, now);
     // Slow servers delay agreed time too, so only some of the writes that wait so long are refused.
-    const auto waited_ms = static_cast<std::uint64_t>((now - asked_at) / 1ms);
     if (now - asked_at < kLongestBatch || waited_ms < window.margin_ms) return;
   }
   if (window.stamp == 0) return;
@@ -63,10 +65,15 @@ void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at,
   }
   series_->last = now;
   series_->agreed = agreed;
+  if (asked_at >= series_->unconfirmed_at) {
+    series_->confirmed_ms = std::exchange(series_->unconfirmed_ms, std::max(distance, waited_ms));
+    series_->unconfirmed_at = now;
+  }
   // The writes that one outage has delayed were all asked for before the first was answered.
   if (asked_at < series_->first || now - series_->first < kPatience) return;
-  probe<"lasting refusals widen the margin">();
-  widen_for(distance, now);
+  if (is_refused) probe<"lasting refusals widen the margin">();
+  if (!is_refused) probe<"slow answers widen the margin">();
+  widen_for(std::min(distance, series_->confirmed_ms), now);
 }
 
 // Refusals would send everything through the queue twice, so it does not wait for any. The queue

@@ -35,6 +35,10 @@ class WindowChoice {
     Duration first{0};
     Duration last{0};
     UnixMs agreed = 0;  // at the last
+    // One write may have met an outage, so a delay counts only if a later write confirms it.
+    std::uint64_t confirmed_ms = 0;
+    std::uint64_t unconfirmed_ms = 0;
+    Duration unconfirmed_at{0};
   };
 
   void follow_queue(Duration asked_at, Duration now);

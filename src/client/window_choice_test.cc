@@ -101,6 +101,23 @@ TEST_F(WindowChoiceTest, SlowAnswersInARowWidenTheMarginWhileAgreedTimeLagsWithT
   }
 }
 
+TEST_F(WindowChoiceTest, AnOutageAfterASlowAnswerWidensTheMarginOnlyForThatAnswer) {
+  stuck_at_ = window().stamp;
+  EXPECT_TRUE(write(6s));
+  stuck_at_.reset();
+  EXPECT_FALSE(write(60s));
+  EXPECT_EQ(window().margin_ms, 12'000U);
+}
+
+TEST_F(WindowChoiceTest, AnOutageAfterARefusalWidensTheMarginOnlyForThatRefusal) {
+  EXPECT_FALSE(write(4s));
+  const Duration asked_at = now_;
+  const wire::WriteWindow of_second_writer = window();
+  EXPECT_FALSE(write(600s));
+  choice_.on_answer(of_second_writer, asked_at, true_time(), now_);
+  EXPECT_EQ(window().margin_ms, 8000U);
+}
+
 TEST_F(WindowChoiceTest, LargeWritesThatKeepTheirOwnMarginWidenNothing) {
   for (int i = 0; i < 3; ++i) {
     const wire::WriteWindow large = choice_.window_for(now_, 15s);
