@@ -61,7 +61,7 @@ Bytes client_statement(const Domain& domain, BytesView update) {
   return out.append(crypto::sha256(update).view());
 }
 
-Bytes client_statement_before_version_10(const Domain& domain, BytesView update) {
+Bytes whole_update_statement(const Domain& domain, BytesView update) {
   Bytes out = tagged("steward/client", domain.cluster_id);
   append_u64(out, domain.epoch);
   append_framed(out, update);

@@ -29,8 +29,8 @@ Bytes server_statement(const Domain& domain, Kind kind, ServerId sender, BytesVi
 // It has the update's digest, because Ed25519 would hash a large update more slowly, and twice to
 // sign it.
 Bytes client_statement(const Domain& domain, BytesView update);
-// It has the whole update. Logs and queues from before an upgrade hold such signatures.
-Bytes client_statement_before_version_10(const Domain& domain, BytesView update);
+// It has the whole update. Servers sign their own updates so, and clients did before version 10.
+Bytes whole_update_statement(const Domain& domain, BytesView update);
 Bytes site_statement(const Domain& domain, SiteId site, std::uint64_t batch,
                      std::uint32_t leaf_count, const crypto::Digest& root);
 

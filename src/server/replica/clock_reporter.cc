@@ -142,8 +142,7 @@ std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
   wire::SignedUpdate out;
   out.set_update(update.SerializeAsString());
   // The previous release must be able to check it if this server goes back.
-  out.set_signature(
-      signer_->sign(wire::client_statement_before_version_10(epoch_.domain, out.update())));
+  out.set_signature(signer_->sign(wire::whole_update_statement(epoch_.domain, out.update())));
   return verify::CheckedUpdate{.client = key_,
                                .session = session,
                                .timestamp = timestamp,

@@ -402,20 +402,21 @@ Status Verifier::check_timeout(const wire::LmTimeout& timeout, Work& work) const
 }
 
 Status Verifier::check_client_signature(const wire::SignedUpdate& update, const Bytes& client,
-                                        Work& work) const {
+                                        Source source, Work& work) const {
   work.bytes += update.ByteSizeLong();
   const Bytes statement = wire::client_statement(domain_, update.update());
   const crypto::Digest digest = crypto::sha256_parts({statement, update.signature()});
   if (cache_->contains(digest)) return {};
   const auto holds = [&](bool covers_digest) {
     ++work.server_signatures;
-    const Bytes covered = covers_digest
-                              ? statement
-                              : wire::client_statement_before_version_10(domain_, update.update());
+    const Bytes covered =
+        covers_digest ? statement : wire::whole_update_statement(domain_, update.update());
     return keys_->signatures->verify(client, covered, update.signature());
   };
-  // Clients sign the digest, and servers their whole small updates.
-  if (const bool is_client = keys_->is_client(client); !holds(is_client) && !holds(!is_client)) {
+  // Clients sign the digest, and servers their whole small updates. Only a server can still hold an
+  // update that a client has signed whole, before an upgrade.
+  const bool is_client = keys_->is_client(client);
+  if (!holds(is_client) && (source == Source::kClient || !holds(!is_client))) {
     return bad_input("a client's signature does not hold");
   }
   cache_->add(digest);
@@ -462,7 +463,7 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   }
   if (!is_client) return bad_input("a request of an unknown client");
   if (message->has_update()) {
-    auto update = check_update(message->update().SerializeAsString(), work);
+    auto update = check_update(message->update().SerializeAsString(), work, Source::kClient);
     if (!update) return update.error();
     if (const Status own = check_sender(*update, client); !own) return own.error();
     return verified(std::move(*update));

@@ -118,9 +118,9 @@ class Verifier {
   Status check_timeout(const wire::LmTimeout& timeout, Work& work) const;
   Status check_header(const wire::SignedHeader& header, wire::Kind kind, Work& work) const;
   // Correct servers of a PBFT site have checked the clients' signatures in what it proposes.
-  enum class Vouched { kByNobody, kBySite };
+  enum class Source { kClient, kServer, kProposalOfPbftSite };
   Result<CheckedUpdate> check_update(BytesView encoded, Work& work,
-                                     Vouched vouched = Vouched::kByNobody) const;
+                                     Source source = Source::kServer) const;
   Status check_clock_report(const wire::Update& update, BytesView encoded) const;
   Status check_proposed_update(BytesView encoded, Work& work) const;
 
@@ -135,7 +135,7 @@ class Verifier {
   Status check_path(const wire::SiteData& data, const wire::Leaf& leaf) const;
   Status check_site_signature(const wire::SiteData& data, Work& work) const;
   Status check_wide_batch(const Bytes& attachment, const Bytes& digest, Work& work,
-                          Vouched vouched) const;
+                          Source source) const;
   Status check_wide_certificate(SiteId sender, const wire::AgreementMessage& body,
                                 Work& work) const;
   Status check_wide_proof(const wire::SiteData& proof, Work& work) const;
@@ -143,9 +143,9 @@ class Verifier {
                          Work& work) const;
   Status check_wide_quorum(SiteId sender, const wire::AgreementMessage& body, int depth,
                            Work& work) const;
-  Status check_wide_update(BytesView encoded, Work& work, Vouched vouched) const;
+  Status check_wide_update(BytesView encoded, Work& work, Source source) const;
   Status check_client_signature(const wire::SignedUpdate& update, const Bytes& client,
-                                Work& work) const;
+                                Source source, Work& work) const;
   Status check_wide_new_view(SiteId sender, const wire::AgreementMessage& body, Work& work) const;
   Status check_wide_evidence(SiteId sender, const wire::AgreementMessage& body, Work& work) const;
   Status check_wide_view_change(SiteId sender, const wire::AgreementMessage& said,

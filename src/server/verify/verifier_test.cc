@@ -422,9 +422,12 @@ TEST_F(VerifierTest, ClientsSpeakForThemselvesOnly) {
   EXPECT_FALSE(from(keys_.other_client->public_key(), message));
   message.mutable_update()->mutable_signature()->back() ^= 1;
   EXPECT_FALSE(from(name, message));
-  message.mutable_update()->set_signature(keys_.client->sign(
-      wire::client_statement_before_version_10(keys_.domain, message.update().update())));
-  EXPECT_TRUE(from(name, message));
+  message.mutable_update()->set_signature(
+      keys_.client->sign(wire::whole_update_statement(keys_.domain, message.update().update())));
+  EXPECT_FALSE(from(name, message));
+  wire::Forward from_before_upgrade;
+  from_before_upgrade.add_updates(message.update().SerializeAsString());
+  EXPECT_TRUE(accepts({1, 3}, frame({1, 3}, wire::KIND_FORWARD, from_before_upgrade)));
   for (const std::size_t origin_bytes : {15U, 16U, 1000U}) {
     wire::Update inner;
     inner.set_client(name);

@@ -20,7 +20,7 @@ bool is_sound_raise(const wire::Update& update, const crypto::KeyDirectory& keys
 
 }  // namespace
 
-Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work, Vouched vouched) const {
+Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work, Source source) const {
   if (encoded.size() > limits::kMaxUpdateBytes) {
     return Error{ErrorCode::kTooLarge, "update too large"};
   }
@@ -42,9 +42,10 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work, Vouc
     return bad_input("an order of rules that are not known here");
   }
   const bool has_rights = is_from_server || is_operator;
-  if (vouched == Vouched::kBySite && !has_rights) {
+  if (source == Source::kProposalOfPbftSite && !has_rights) {
     probe<"client's signature is left to the leader site">();
-  } else if (Status holds = check_client_signature(*outer, update->client(), work); !holds) {
+  } else if (Status holds = check_client_signature(*outer, update->client(), source, work);
+             !holds) {
     return holds.error();
   }
   // Kept and passed on is what the client signed, and nothing that others put beside it.

@@ -94,7 +94,7 @@ Status Verifier::check_wide_message(SiteId sender, const wire::Leaf& leaf, Work&
     const bool is_vouched =
         body->has_proposal() && site.protocol == LocalProtocol::kPbft && site.faults > 0;
     return check_wide_batch(leaf.attachment(), *digest, work,
-                            is_vouched ? Vouched::kBySite : Vouched::kByNobody);
+                            is_vouched ? Source::kProposalOfPbftSite : Source::kServer);
   }
   return leaf.attachment().empty() ? Status() : Status(bad_input("an attachment without use"));
 }
@@ -150,7 +150,7 @@ Status Verifier::check_leaf(const wire::SiteData& data, const wire::Leaf& leaf, 
   if (!message && !leaf.attachment().empty()) return bad_input("an attachment without use");
   const Status status = check_path(data, leaf);
   if (!status) return status;
-  if (update) return check_wide_update(leaf.body(), work, Vouched::kByNobody);
+  if (update) return check_wide_update(leaf.body(), work, Source::kServer);
   if (names) return check_late_names(leaf.body());
   if (life && !wire::is_ours(wire::schema_of<wire::SiteLife>(), leaf.body())) {
     return bad_input("a site's life in an unusual encoding");
@@ -180,7 +180,7 @@ Status Verifier::check_path(const wire::SiteData& data, const wire::Leaf& leaf) 
 
 // Every site has found its updates valid, or will.
 Status Verifier::check_wide_batch(const Bytes& attachment, const Bytes& digest, Work& work,
-                                  Vouched vouched) const {
+                                  Source source) const {
   // A larger one could not be passed on to a site that asks for it later.
   constexpr std::size_t kEncodingBytes = 64 << 10;
   if (attachment.size() > limits::kMaxWideBatchBytes + kEncodingBytes) {
@@ -192,16 +192,16 @@ Status Verifier::check_wide_batch(const Bytes& attachment, const Bytes& digest, 
     return bad_input("a wide batch that does not match its digest");
   }
   for (const Bytes& update : (*batch)->items) {
-    if (Status checked = check_wide_update(update, work, vouched); !checked) return checked;
+    if (Status checked = check_wide_update(update, work, source); !checked) return checked;
   }
   return config_.wide == WideProtocol::kPbft ? wire::check_canonical(**batch) : Status();
 }
 
 // Under wide Paxos sites are correct, and only one that ran an older release passes on padding.
 // Refusing that would block its link.
-Status Verifier::check_wide_update(BytesView encoded, Work& work, Vouched vouched) const {
+Status Verifier::check_wide_update(BytesView encoded, Work& work, Source source) const {
   if (config_.wide == WideProtocol::kPbft) return check_proposed_update(encoded, work);
-  const auto update = check_update(encoded, work, vouched);
+  const auto update = check_update(encoded, work, source);
   return update ? Status() : Status(update.error());
 }
 

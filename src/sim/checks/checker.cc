@@ -291,11 +291,11 @@ void Checker::execute_update(Sequence sequence, const Bytes& signed_update) {
     return keys_->signatures->verify(update.client(), statement(domain_, outer.update()),
                                      outer.signature());
   };
-  const bool valid =
-      outer.ParseFromString(signed_update) && update.ParseFromString(outer.update()) &&
-      (keys_->is_client(update.client()) ||
-       (keys_->find_server(update.client()) && update.payload().empty())) &&
-      (is_signed(wire::client_statement) || is_signed(wire::client_statement_before_version_10));
+  const bool valid = outer.ParseFromString(signed_update) &&
+                     update.ParseFromString(outer.update()) &&
+                     (keys_->is_client(update.client()) ||
+                      (keys_->find_server(update.client()) && update.payload().empty())) &&
+                     (is_signed(wire::client_statement) || is_signed(wire::whole_update_statement));
   if (!valid) {
     violation("validity: sequence " + std::to_string(sequence) + " holds what no client signed");
     return;

@@ -214,8 +214,7 @@ void GlobalRenewalDriver::make_step() {
   out.set_update(
       wire::renewal_update(key, timestamp, step.SerializeAsString()).SerializeAsString());
   // The previous release must be able to check it if this server goes back.
-  out.set_signature(
-      identity_->sign(wire::client_statement_before_version_10(epoch_.domain, out.update())));
+  out.set_signature(identity_->sign(wire::whole_update_statement(epoch_.domain, out.update())));
   step_ = verify::CheckedUpdate{.client = key,
                                 .session = wire::kRenewalSession,
                                 .timestamp = timestamp,
