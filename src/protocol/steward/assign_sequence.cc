@@ -194,6 +194,7 @@ void AssignSequence::on_pre_prepare(const Message& message) {
 // again.
 void AssignSequence::return_proposal(Sequence n) {
   if (context_.is_representative()) return;
+  probe<"follower returns a Proposal to its representative">();
   const ServerId representative{context_.options.self.site, context_.representative()};
   context_.send_word({representative}, context_.history.find(n)->proposal);
 }

@@ -130,7 +130,7 @@ class Context {
   void follow_word(View view, const SiteWordPtr& word);
 };
 
-// Records of no sequence, apart from agreement::kReservationRecord.
+// These records belong to no sequence number. So does agreement::kReservationRecord.
 enum StateRecord : std::uint8_t {
   kViewsRecord = 1,
   kGlobalProofRecord,

@@ -34,5 +34,22 @@ TEST(Counterparts, OfTwoSitesSomeAreCorrectAtBothEndsHoweverTheirSizesDiffer) {
   }
 }
 
+TEST(Context, AReportOrAShareSyncsTheLazyRecordsButAVoteInTheSiteDoesNot) {
+  Options options;
+  options.sites = {site_of(1)};
+  Context context(options);
+  const auto syncs = [&context](const auto& say) {
+    Actions actions;
+    context.out = &actions;
+    say();
+    return actions.sync;
+  };
+  proto::ServerMessage prepare;
+  prepare.mutable_prepare();
+  EXPECT_FALSE(syncs([&] { context.vote_in_site(prepare); }));
+  EXPECT_TRUE(syncs([&] { context.promise_site({}); }));
+  EXPECT_TRUE(syncs([&] { context.sign(1, {}, nullptr, false); }));
+}
+
 }  // namespace
 }  // namespace steward::hierarchy

@@ -84,6 +84,30 @@ TEST(StewardCore, AllAtOnceComeBackFromTheirDisks) {
   EXPECT_TRUE(sites.run_until_done(120s)) << sites.standings();
 }
 
+// A representative repeats its PrePrepare if a crash has taken its Proposal. Nobody lies here, and
+// the masks only watch.
+TEST(StewardCore, AFollowerReturnsTheProposalWhenThePrePrepareIsRepeated) {
+  SitesOptions options;
+  options.liars = {{0, 0}, {0, 1}};
+  Sites sites(options);
+  std::pair<proto::ServerMessage, wire::BatchPtr> pre_prepare;
+  sites.set_mask([&](ServerId, ServerId, proto::ServerMessage& body, wire::BatchPtr& batch) {
+    if (body.has_pre_prepare()) pre_prepare = {body, batch};
+    return true;
+  });
+  sites.cut_site(0, true);
+  sites.ask(1);
+  sites.run_for(50ms);
+  bool is_returned = false;
+  sites.set_word_mask([&](ServerId from, ServerId to, const SiteWord& word) {
+    is_returned |= from == ServerId{0, 1} && to == ServerId{0, 0} && word.body.has_proposal();
+    return true;
+  });
+  sites.send_as({0, 0}, {0, 1}, pre_prepare.first, pre_prepare.second);
+  sites.run_for(10ms);
+  EXPECT_TRUE(is_returned);
+}
+
 // The journal paper's invariant 8.2 hangs on this: a lying representative shows a Proposal to one
 // site alone, which orders it and is cut off. In the leader site there are prepare certificates for
 // it and nothing else; the next leader site must hear of them.

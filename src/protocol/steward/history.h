@@ -1,6 +1,7 @@
 // What a server knows of each sequence: Local_History and Global_History of the journal paper in
 // one (SPEC 1.4). Evidence of the current global view is the local history; what is older, the
-// global one. Every change is a record. It is lazy if no vote of the same step rests on it.
+// global one. Every change is a record. Three kinds are lazy: a vote within the reservation with
+// its batch, the Proposal of the own site, and that a batch is ordered.
 //
 // A slot holds at once: the server's own vote in its site; the prepare certificate of the current
 // global view; the best one of earlier global views, which goes on to count until the sequence is
@@ -67,7 +68,7 @@ class History {
   void prepare(Sequence n, Evidence certificate, Appends& out);
   // Kept if it is of a higher view than the one there; true if so.
   bool propose(Sequence n, const SiteWordPtr& proposal, Appends& out, Sync sync = Sync::kNow);
-  bool accept(Sequence n, const SiteWordPtr& accept);  // durable with order()
+  bool accept(Sequence n, const SiteWordPtr& accept);  // order() records it
   // The Accepts that count with the Proposal of the slot.
   std::vector<SiteWordPtr> agreeing(Sequence n) const;
   // This Proposal and these Accepts order it. Other sites hold the evidence, so that needs no sync.

@@ -27,7 +27,9 @@ bool LocalViewChange::withholds_vote() const {
 bool LocalViewChange::has_resigned() const {
   if (!context_.leads() || context_.representative() == context_.options.self.server) return false;
   const auto said = said_.find(context_.representative());
-  return said != said_.end() && said->second.view > context_.views.now.local;
+  if (said == said_.end() || said->second.view <= context_.views.now.local) return false;
+  probe<"site follows a representative that resigns">();
+  return true;
 }
 
 void LocalViewChange::say() {

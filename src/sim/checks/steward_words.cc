@@ -33,9 +33,11 @@ std::optional<std::string> missing_for_vote(const Disk& disk, const Vote& vote) 
     if (stable && stable->batch() >= n) continue;
     // A server that executes its backlog discards its log below its own snapshot.
     if (snapshot_on(disk) >= n) continue;
-    if (is_reserved(disk, hierarchy::reservation_key(hierarchy::view_of(vote)), n)) continue;
     const auto record = read<proto::VoteRecord>(disk, n, kVoteRecord);
-    if (!record || view_pair(*record) < view_pair(vote)) return "the vote";
+    if (!record || view_pair(*record) < view_pair(vote)) {
+      if (is_reserved(disk, hierarchy::reservation_key(hierarchy::view_of(vote)), n)) continue;
+      return "the vote";
+    }
     if (view_pair(*record) > view_pair(vote)) continue;
     digests.push_back(crypto::Digest::from(record->digest()).value_or(crypto::Digest()));
   }

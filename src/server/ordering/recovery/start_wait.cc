@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/probe.h"
 #include "server/step/store_layout.h"
 
 namespace steward::ordering {
@@ -100,9 +101,12 @@ void StartWait::on_answer(ServerId from, const wire::StartAnswer& answer) {
   heard_in_round_[from] = rounds_;
   if (is_near && answer.waits() && (integrated_ || answer.executed() == 0)) return;
   wire::StartAnswer& kept = answers_.try_emplace(from, answer).first->second;
-  // A loss of power can take back what the sender had executed, and nobody may be able to supply
-  // it.
-  if (integrated_) kept.set_executed(std::min(kept.executed(), answer.executed()));
+  // A crash can take back what the sender had reached, and nobody may be able to supply it.
+  if (integrated_ && (answer.executed() < kept.executed() || answer.view() < kept.view())) {
+    probe<"later answer lowers the position of a start">();
+    kept.set_executed(std::min(kept.executed(), answer.executed()));
+    kept.set_view(std::min(kept.view(), answer.view()));
+  }
   if (is_near) {
     if (kept.waits() && !answer.waits()) kept = answer;
     kept.clear_vote_view();

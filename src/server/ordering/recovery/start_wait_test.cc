@@ -65,6 +65,16 @@ TEST_F(StartWaitTest, ALaterAnswerCanLowerThePositionButNotRaiseIt) {
   EXPECT_TRUE(ends_at(10));
 }
 
+TEST_F(StartWaitTest, ALaterAnswerCanLowerTheView) {
+  wire::StartAnswer unsynced = answer(10, 10);
+  unsynced.set_view(1);
+  quorum_answers(1, unsynced);
+  quorum_answers(2, answer(10, 10));
+  EXPECT_FALSE(ends_at(10));
+  quorum_answers(1, answer(10, 10));
+  EXPECT_TRUE(ends_at(10));
+}
+
 TEST_F(StartWaitTest, ALaterViewHasToBeEntered) {
   wire::StartAnswer later = answer(10, 10);
   later.set_view(1);
