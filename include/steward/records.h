@@ -40,6 +40,8 @@ class Records {
   ~Records();
 
   std::optional<Bytes> get(RecordKey key) const;
+  // Reads only this part of the value. It is cut short where the value ends.
+  std::optional<Bytes> get(RecordKey key, std::size_t offset, std::size_t count) const;
   std::optional<std::size_t> length(RecordKey key) const;  // of its value, which is not read
 
   // In order from this position on, until `visit` gives false. It changes nothing here.

@@ -66,16 +66,17 @@ void run_getrange(const Keyspace& map, const Call& call, Value& reply) {
   const auto end = parse_integer(call.command.args(3));
   if (!start || !end) return set_error(reply, kNotAnInteger);
   if (!check_string(map, call, reply)) return;
-  const Bytes value = map.get(key_of(call)).value_or("");
-  charge_for_value(call, value.size());
-  const auto place = [&value](std::int64_t given) {
-    return static_cast<std::size_t>(
-        std::max<std::int64_t>(given + (given < 0 ? std::ssize(value) : 0), 0));
+  const std::size_t length = map.length(key_of(call)).value_or(0);
+  // Only the range is read, but the price of the whole value is part of the rules.
+  charge_for_value(call, length);
+  const auto place = [length](std::int64_t given) {
+    const auto from = static_cast<std::int64_t>(given < 0 ? length : 0);
+    return static_cast<std::size_t>(std::max<std::int64_t>(from + given, 0));
   };
   const std::size_t first = place(*start);
   const std::size_t last = place(*end);
-  const bool is_empty = (*start < 0 && *end < *start) || first > last || first >= value.size();
-  reply.set_bulk(is_empty ? Bytes() : value.substr(first, last - first + 1));
+  const bool is_empty = (*start < 0 && *end < *start) || first > last || first >= length;
+  reply.set_bulk(is_empty ? Bytes() : map.get(key_of(call), first, last - first + 1).value_or(""));
 }
 
 void refine_set(const Command& command, Rules rules, Form& form) {

@@ -31,11 +31,12 @@ std::optional<RecordKey> Keyspace::in_records(BytesView key) const {
 
 RecordKey Keyspace::place_of(BytesView key) const { return {std::rotl(hash(key), 4), key}; }
 
-std::optional<Bytes> Keyspace::get(BytesView key) const {
+std::optional<Bytes> Keyspace::get(BytesView key, std::size_t offset, std::size_t count) const {
   if (has_expired(key)) return std::nullopt;
-  if (const auto record = in_records(key)) return trees_->values.get(*record);
+  if (const auto record = in_records(key)) return trees_->values.get(*record, offset, count);
   const Bytes* value = buckets_.find(key);
-  return value == nullptr ? std::nullopt : std::optional(*value);
+  if (value == nullptr) return std::nullopt;
+  return value->substr(std::min(offset, value->size()), count);
 }
 
 std::optional<std::size_t> Keyspace::length(BytesView key) const {

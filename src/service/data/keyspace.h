@@ -63,7 +63,8 @@ class Keyspace {
   RecordKey place_of(BytesView key) const;  // in each tree
 
   // The value of a collection is its head.
-  std::optional<Bytes> get(BytesView key) const;
+  std::optional<Bytes> get(BytesView key, std::size_t offset = 0,
+                           std::size_t count = Bytes::npos) const;
   std::optional<std::size_t> length(BytesView key) const;
   // As Records::scan; but all keys in a bucket have its first position, and it is visited whole.
   // This and size() include expired keys.

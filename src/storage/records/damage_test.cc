@@ -80,6 +80,16 @@ TEST(Damage, IsNeverTakenForGoodAndIsRememberedByTheNextRun) {
   EXPECT_EQ(find_holes(*server.forest, server.stored->root.link).size(), 1U);
 }
 
+TEST(Damage, OfAChunkIsHealedByWritingTheSameValue) {
+  Server server;
+  server.rot(50, kMaxDepth, 100);
+  ASSERT_EQ(server.scrub(), 1U);
+  server.tree.put(spread(50), value_of(50));
+  server.checkpoint();
+  ASSERT_TRUE(server.restart().ok());
+  server.expect_all_values();
+}
+
 TEST(Damage, OfAnyNodeIsFoundAndRepairedDurably) {
   Server donor;
   Server server;

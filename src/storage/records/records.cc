@@ -17,6 +17,9 @@ Records& Records::operator=(const Records& other) {
 }
 
 std::optional<Bytes> Records::get(RecordKey key) const { return tree_->get(key); }
+std::optional<Bytes> Records::get(RecordKey key, std::size_t offset, std::size_t count) const {
+  return tree_->get(key, offset, count);
+}
 std::optional<std::size_t> Records::length(RecordKey key) const { return tree_->length(key); }
 
 void Records::scan(std::uint64_t from, const std::function<bool(RecordKey)>& visit) const {

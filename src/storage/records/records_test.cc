@@ -132,6 +132,22 @@ TEST(Records, AChangeWritesWhatItNeeds) {
   EXPECT_EQ(holder.tree.get(spread(~0ULL)), changed);
 }
 
+TEST(Records, APartOfAValueIsCutShortWhereTheValueEnds) {
+  Records records = Records::in_memory();
+  EXPECT_EQ(records.get(spread(1), 0, 1), std::nullopt);
+  for (const std::size_t length : {0UZ, 5UZ, kMaxInlineBytes + 1, 3 * kChunkBytes, 30'000UZ}) {
+    Bytes value;
+    for (std::size_t i = 0; i < length; ++i) value += static_cast<char>(i % 251);
+    records.put(spread(1), value);
+    for (const std::size_t offset : {0UZ, 3UZ, kChunkBytes - 1, kChunkBytes, length, Bytes::npos}) {
+      for (const std::size_t count : {0UZ, 1UZ, 2UZ, 2 * kChunkBytes, Bytes::npos}) {
+        EXPECT_EQ(records.get(spread(1), offset, count),
+                  value.substr(std::min(offset, length), count));
+      }
+    }
+  }
+}
+
 // Each write of a large collection changes its head, and one of many leaves.
 TEST(Records, ThoseThatChangeOftenWaitForTheCheckpointWithinABudget) {
   Holder holder;

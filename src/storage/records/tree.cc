@@ -102,15 +102,22 @@ std::optional<std::size_t> Tree::length(RecordKey key) const {
   return record.seek(key) ? std::optional(record.length()) : std::nullopt;
 }
 
-std::optional<Bytes> Tree::get(RecordKey key) const {
+std::optional<Bytes> Tree::get(RecordKey key, std::size_t offset, std::size_t count) const {
   Range range;
   const auto leaf = leaf_of(key, range);
   if (!leaf) return std::nullopt;
   LeafCursor record(*leaf);
   if (!record.seek(key)) return std::nullopt;
-  Bytes value(record.inline_value());
-  value.reserve(record.length());
-  for (const Link& chunk : record.chunks()) value += forest_->read(chunk, range, Use::kAgain)->data;
+  offset = std::min(offset, record.length());
+  const std::size_t end = offset + std::min(count, record.length() - offset);
+  if (record.chunks().empty()) return Bytes(record.inline_value().substr(offset, end - offset));
+  Bytes value;
+  value.reserve(end - offset);
+  // All chunks but the last are full.
+  for (std::size_t at = offset; at < end; at += kChunkBytes - at % kChunkBytes) {
+    const auto chunk = forest_->read(record.chunks()[at / kChunkBytes], range, Use::kAgain);
+    value.append(chunk->data, at % kChunkBytes, end - at);
+  }
   return value;
 }
 

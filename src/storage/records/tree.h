@@ -20,7 +20,8 @@ class Tree {
   ~Tree() { forest_->trees_.erase(number_); }
 
   // --- as in steward::Records
-  std::optional<Bytes> get(RecordKey key) const;
+  std::optional<Bytes> get(RecordKey key, std::size_t offset = 0,
+                           std::size_t count = Bytes::npos) const;
   std::optional<std::size_t> length(RecordKey key) const;
   std::uint64_t tag(RecordKey key) const;
   using Visit = std::function<bool(RecordKey)>;
