@@ -106,6 +106,7 @@ enum class Feature : std::uint8_t {
   kReadBarriers,
   kAwaitedResults,
   kNamedRepeats,
+  kStreams,
   kCount,
 };
 
@@ -275,6 +276,7 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "The client table keeps a large result until it is acknowledged, or postpones the write."},
     {Feature::kNamedRepeats, 10,
      "A site's timers send only the names of late updates, and ask for no batches."},
+    {Feature::kStreams, 10, "The key-value store has streams."},
 }};
 
 // New clusters begin with these rules, and servers serve clients under no others.

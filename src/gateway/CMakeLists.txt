@@ -4,7 +4,8 @@ steward_library(gateway
     commands/acl_commands.cc commands/command_guard.cc
     commands/config_commands.cc commands/describe.cc commands/local_commands.cc
     commands/login_commands.cc commands/replies.cc commands/selection.cc
-    connection/backlog.cc connection/blocking_pop.cc connection/buffers.cc connection/client.cc
+    connection/backlog.cc connection/blocking_pop.cc connection/stream_tails.cc
+    connection/buffers.cc connection/client.cc
     connection/common.cc connection/connection.cc connection/element_returns.cc
     connection/outstanding_pops.cc connection/packer.cc connection/popped_elements.cc
     connection/reply_slots.cc connection/resends.cc connection/scheduler.cc connection/users.cc

@@ -253,6 +253,13 @@ void write_nested_pairs(const kv::Values& flat, Bytes& out) {
   }
 }
 
+void write_listed_map(const kv::Values& pairs, Bytes& out) {
+  write_number('%', pairs.values_size(), out);
+  for (const kv::Value& pair : pairs.values()) {
+    for (const kv::Value& part : pair.array().values()) write_value(part, Protocol::kResp3, out);
+  }
+}
+
 }  // namespace
 
 void write_array_header(std::size_t size, Bytes& out) {
@@ -294,6 +301,9 @@ void write_value(const kv::Value& value, Protocol protocol, Bytes& out) {
     case kv::Value::kPairs:
       if (resp3) return write_nested_pairs(value.pairs(), out);
       return write_all('*', value.pairs().values_size(), value.pairs(), protocol, out);
+    case kv::Value::kListedMap:
+      if (resp3) return write_listed_map(value.listed_map(), out);
+      return write_all('*', value.listed_map().values_size(), value.listed_map(), protocol, out);
     case kv::Value::kNullArray:
       out += resp3 ? "_\r\n" : "*-1\r\n";
       return;

@@ -25,6 +25,7 @@ const kv::Values* elements_of(const kv::Value& value) {
   if (value.has_map()) return &value.map();
   if (value.has_set()) return &value.set();
   if (value.has_pairs()) return &value.pairs();
+  if (value.has_listed_map()) return &value.listed_map();
   return value.has_array() ? &value.array() : nullptr;
 }
 

@@ -10,15 +10,17 @@ steward_library(service
     commands/list_commands.cc commands/member_commands.cc commands/message_commands.cc
     commands/pop_commands.cc commands/script_commands.cc commands/script_store.cc
     commands/set_options.cc commands/sorted_set_commands.cc commands/string_commands.cc
+    commands/group_commands.cc commands/stream_call.cc commands/stream_commands.cc
+    commands/stream_info_commands.cc commands/stream_read_commands.cc
     data/collection.cc data/deadlines.cc data/draft.cc data/keyspace.cc data/legacy/paged_map.cc
-    data/node_store.cc data/ordered_tree.cc data/tree_node.cc
+    data/node_store.cc data/ordered_tree.cc data/tree_node.cc data/consumer_group.cc data/stream.cc
     exchange/exchange.cc exchange/follower.cc exchange/keys_in_pieces.cc exchange/load.cc
     exchange/provenance.cc exchange/request_timing.cc
     messages/broker.cc messages/follower_table.cc messages/keyspace_events.cc
     messages/message_log.cc messages/publisher.cc messages/topic_index.cc messages/wild_parts.cc
     request/blocking.cc request/checked_command.cc request/glob.cc request/key_hash.cc
     request/long_float.cc request/reply.cc request/scan_options.cc request/scores.cc
-    request/unsupported.cc
+    request/stream_id.cc request/stream_read.cc request/unsupported.cc
     store/admin_commands.cc store/footprint.cc store/kv_store.cc store/parsed_request.cc
     store/request_runner.cc store/sender_times.cc
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium
@@ -51,6 +53,7 @@ steward_test(guarded_store
     messages/broker_test.cc messages/wild_parts_test.cc
     store/checked_command_test.cc store/collection_call_test.cc store/store_parts_test.cc
     store/full_store_test.cc store/range_removal_test.cc store/work_factor_test.cc
+    store/streams_test.cc
   DEPS steward_service HEADERS wire JOINED)
 steward_test(titles SOURCES audit/titles_test.cc DEPS steward_service HEADERS wire CI LongTitles.*)
 steward_test(script_room SOURCES store/script_room_test.cc DEPS steward_service HEADERS wire

@@ -21,6 +21,7 @@ steward_library(sim
     checks/subscriber_check.cc workloads/confined_writer.cc workloads/follower_host.cc
     workloads/message_users.cc
     checks/collection_check.cc checks/naive_collection.cc checks/naive_members.cc
+    checks/naive_stream.cc gateways/stream_consumer.cc
     workloads/collection_commands.cc workloads/collection_site.cc workloads/collection_users.cc
     faults/missed_installation.cc drawn_limits.cc
     budget.cc profile.cc checks/answer_bound.cc faults/fault_family.cc

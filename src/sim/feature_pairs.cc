@@ -105,6 +105,7 @@ std::vector<PairedFeature> paired_features() {
       {"permissions", reached_probe("command refused by a rule")},
       {"messages", has_subscribers},
       {"collections", reached_probe("node of a collection split")},
+      {"streams", reached_probe("group delivers new entries")},
       {"Redis transactions", reached_probe("transaction of a Redis user meets a conflict")},
       {"linearizable reads", drew_mechanism("linearizable reads")},
       {"windows", drew_mechanism("writes have windows")},

@@ -528,7 +528,7 @@ class MechanismDraw {
     replica::Admission::Limits limits;
     // A writer has one request, and each of two followers has an update, a read and a wait.
     const std::uint32_t users = workload.users + (run_.world.has_message_users ? 7 : 0) +
-                                (run_.world.has_collection_users ? 9 : 0) +
+                                (run_.world.has_collection_users ? 11 : 0) +
                                 (run_.world.has_redis_writers ? 4 : 0) +
                                 (run_.world.patience_of_gateways ? 4 : 0);
     limits.source_bytes = frame * users;

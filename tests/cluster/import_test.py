@@ -46,6 +46,61 @@ class Imports(ImportCase):
             self.assertIn("other databases: database 0", self.steward("import", *arguments))
             self.assert_same(source, self.target)
 
+    def test_streams_come_with_their_groups(self):
+        def described(redis, key):
+            """Returns all of a stream but its times, and the nodes of Redis."""
+            def pairs(words):
+                return dict(zip(words[::2], words[1::2]))
+
+            info = pairs(redis.command("XINFO", "STREAM", key, "FULL", "COUNT", 0))
+            groups = [pairs(group) for group in info.pop(b"groups")]
+            for group in groups:
+                group[b"pending"] = [(*entry[:2], entry[3]) for entry in group[b"pending"]]
+                group[b"consumers"] = [pairs(one)[b"name"] for one in group[b"consumers"]]
+            del info[b"radix-tree-keys"], info[b"radix-tree-nodes"]
+            return info, groups, redis.command("PEXPIRETIME", key)
+
+        source = self.start_redis()
+        repeat(source, 5000, "'XADD'", "'large'", "i", "'n'", "string.rep('x', i % 400)")
+        self.run_all(source, ("XGROUP", "CREATE", "large", "g", 0), ("XDEL", "large", 4000),
+                     ("XREADGROUP", "GROUP", "g", "ann", "COUNT", 3000, "STREAMS", "large", ">"),
+                     ("XCLAIM", "large", "g", "bob", 0, 7), ("XACK", "large", "g", 8),
+                     ("XGROUP", "CREATECONSUMER", "large", "g", "idle"),
+                     ("XGROUP", "CREATE", "large", "late", "$"), ("PEXPIREAT", "large", DEADLINE),
+                     ("XGROUP", "CREATE", "new", "g", 0, "MKSTREAM"),
+                     ("XADD", "emptied", "MAXLEN", 0, "5-5", "f", "v"))
+        back = self.start_redis()
+        for origin in source.address, self.rewrite(source), "backup.resp":
+            self.target.command("FLUSHALL")
+            self.assertIn("3 keys are imported", self.steward("import", origin))
+            if origin == source.address:
+                self.steward("backup", "--out", "backup.resp")
+                subprocess.run(["redis-cli", "-h", HOST, "-p", str(back.port), "--pipe"], check=True,
+                               input=(self.folder / "backup.resp").read_bytes(), capture_output=True)
+            for key in "large", "new", "emptied":
+                for copy in self.target, back:
+                    self.assertTrue(described(source, key) == described(copy, key), (origin, key))
+
+    def test_what_a_stream_loses_on_the_way_is_named(self):
+        source = self.start_redis()
+        self.run_all(source, ("XADD", "s", 1, "f", "v"), ("XADD", "s", 2, "f", "v"),
+                     ("XGROUP", "CREATE", "s", "g", 0),
+                     ("XREADGROUP", "GROUP", "g", "ann", "STREAMS", "s", ">"), ("XDEL", "s", 1))
+        repeat(source, 9000, "'XGROUP'", "'CREATECONSUMER'", "'s'", "'g'", "string.rep('c', 1000) .. i")
+        self.assertIn("leaves out 1 pending IDs", self.steward("import", source.address))
+        self.assertIn("too many consumers", self.steward("backup", "--out", "backup.resp"))
+        self.steward("import", "backup.resp")
+        self.assertEqual(self.target.command("XPENDING", "s", "g"), [1, b"2-0", b"2-0", [[b"ann", b"1"]]])
+
+    def test_a_stream_that_loses_a_group_meanwhile_replaces_nothing(self):
+        source = self.start_redis()
+        self.run_all(source, *(("XGROUP", "CREATE", "s", name, 0, "MKSTREAM") for name in "ab"))
+        self.target.command("SET", "s", "old")
+        address = self.relay(source, "CONSUMERS", COPYING,
+                             lambda: source.command("XGROUP", "DESTROY", "s", "a"))
+        self.assertIn("has gone", self.steward("import", address, code=CHANGED))
+        self.assertEqual(self.target.command("GET", "s"), b"old")
+
     def test_a_backup_that_does_not_fit_damages_nothing(self):
         self.addCleanup(self.cluster.maxmemory, "0")
         self.target.command("SADD", "blocked", *(f"{number:0100}" for number in range(6500)))
@@ -62,12 +117,12 @@ class Imports(ImportCase):
         source = self.start_redis()
         source.command("SET", "good", 1)
         self.refuse("1 keys can be imported", source.address, "--check", code=0)
-        self.run_all(source, ("XADD", "events", "*", "a", 1), ("XGROUP", "CREATE", "events", "g", 0),
+        self.run_all(source, ("XADD", "events", "*", "a", "x" * 600_000), ("XGROUP", "CREATE", "events", "g", 0),
                      ("SETRANGE", "film", 512 << 10, "x"), ("HSET", "album", "a", "x" * 600_000),
                      ("SET", "k" * 1025, 1), ("SELECT", 5), ("SET", "good", 2))
         for origin in source.address, self.rewrite(source):
             said = self.refuse("nothing was imported", origin)
-            for words in "'events' (stream)", "'film'", "'album'", "1 KiB: 'kkk", "database 5":
+            for words in "'events'", "'film'", "'album'", "1 KiB: 'kkk", "database 5":
                 self.assertIn(words, said)
 
     def test_other_sources_are_refused(self):

@@ -42,6 +42,7 @@ void falsify(kv::Value& value) {
     case kv::Value::kReal:
     case kv::Value::kNullArray:
     case kv::Value::kPairs:
+    case kv::Value::kListedMap:
     case kv::Value::KIND_NOT_SET:
       value.set_bulk("a lie");
       break;

@@ -142,6 +142,14 @@ class Programs(MessageCase):
     def test_bull(self):
         self.expect_pass("node", "bull.js", self.near, self.far)
 
+    def test_bullmq_through_a_failover(self):
+        process = self.spawn(self.near, "node", "bullmq.js", self.near, self.far,
+                             stdout=subprocess.PIPE, text=True)
+        self.assertEqual(process.stdout.readline(), "working\n")
+        self.cluster.cut(0)
+        self.addCleanup(self.cluster.cut, 0, heal=True)
+        self.assertIn("passed", process.communicate(timeout=2 * PATIENCE_S)[0])
+
     def test_redis_semaphore(self):
         self.expect_pass("node", "semaphore.js", self.near, self.far)
 

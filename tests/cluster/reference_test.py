@@ -66,7 +66,7 @@ class Reference(HttpCase):
 
     def test_commands_are_offered_and_refused_as_listed(self):
         supported, refused = page("commands").split("\n## Refused commands")
-        self.assertIn("XADD", quoted(*column(refused, 1)))
+        self.assertIn("PFADD", quoted(*column(refused, 1)))
         with self.redis() as redis:
             self.assertEqual({name.decode().upper() for name in redis.command("COMMAND", "LIST")},
                              {name.split()[0] for name in quoted(*column(supported, 0))})

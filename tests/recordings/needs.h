@@ -102,6 +102,7 @@ inline constexpr Need kNeeds[] = {
     {"titles", Feature::kFaithfulTitles},
     {"unprintable rule", Feature::kFaithfulTitles, Difference::kCheckpoint},
     {"change", Feature::kTickets},
+    {"stream", Feature::kStreams},
 };
 
 }  // namespace steward::recordings

@@ -2,9 +2,10 @@
 # hiredis, which is linked without its definitions: they do not go with the precompiled headers.
 steward_test(redis_differential SOURCES differential_test.cc later_commands_test.cc redis_server.cc
     messages_test.cc permissions_test.cc collections_test.cc command_forms.cc comparison.cc
-    blocking_test.cc write_order_test.cc
+    blocking_test.cc streams_test.cc write_order_test.cc
   DEPS steward_gateway Boost::headers ${hiredis_LINK_LIBRARIES} HEADERS wire JOINED
-  CI AclAtStart.ASetting* CollectionUsers.* *.RandomOn* *.RepliesInScripts/* *.EdgesOfSortedSets/*
+  CI AclAtStart.ASetting* CollectionUsers.* StreamUsers.Every* *.RandomOn* *.RepliesInScripts/*
+    *.EdgesOfSortedSets/*
   SOAK *.LongRandomOn* *.RandomOnSmallOnes/3 *.RandomOnLargeOnes/2 *.RepliesInTransactions/*
     *.RepliesInScripts/3)
 target_compile_definitions(redis_differential_test PRIVATE

@@ -62,6 +62,7 @@ TEST_P(Collections, EveryCommandOnEveryType) {
   std::set<Bytes> names = {"watch", "delifeq", "getany"};  // They have tests of their own below.
   for (const Words& command : directed.all("typical")) names.insert(command[0]);
   for (const kv::CommandSpec& spec : kv::commands()) {
+    if (spec.type == kv::KeyType::kStream) continue;  // They are in streams_test.cc.
     EXPECT_TRUE(!spec.has_keys() || !spec.stands_for.empty() || names.contains(Bytes(spec.name)))
         << spec.name << " is missing in tests/redis/forms/directed.txt.";
   }
@@ -163,11 +164,12 @@ TEST_P(Collections, EveryCommandOfRedisIsDescribedAlike) {
     if (reply.items.size() > 7) reply.items[7] = {};
     return reply.shown();
   };
-  for (const char* category : {"hash", "set", "list", "sortedset"}) {
+  for (const char* category : {"hash", "set", "list", "sortedset", "stream"}) {
     const ParsedReply names = ParsedReply::last_of(pair.redis(encode({"acl", "cat", category})));
     EXPECT_FALSE(names.items.empty());
     for (const ParsedReply& name : names.items) {
-      if (name.text.starts_with("sort")) continue;
+      // Steward lists no subcommands of the store, and no note on the key of XADD.
+      if (name.text.starts_with("sort") || name.text.contains('|') || name.text == "xadd") continue;
       const Bytes info = encode({"command", "info", name.text});
       differences.check({name.text}, "COMMAND INFO", without_tips(pair.ours(info)),
                         without_tips(pair.redis(info)));

@@ -3,6 +3,7 @@
 #include <bit>
 #include <cstdlib>
 
+#include "common/wall_clock.h"
 #include "service/commands/command_table.h"
 
 namespace steward::test {
@@ -39,7 +40,29 @@ std::multiset<Bytes> entries_of(const ParsedReply& reply, std::size_t width) {
   return entries;
 }
 
-Bytes specified_part(BytesView name, const ParsedReply& reply) {
+// The clocks differ by a little, so it keeps only whether a time is about an hour ago.
+void blur_times(ParsedReply& reply) {
+  constexpr std::int64_t kHalfAnHour = 1'800'000;
+  for (std::size_t i = 0; i < reply.items.size(); ++i) {
+    ParsedReply& item = reply.items[i];
+    blur_times(item);
+    if (!item.head.starts_with(':')) continue;
+    const Bytes label = i > 0 ? reply.items[i - 1].text : "";
+    const std::int64_t number = std::stoll(item.head.substr(1));
+    const auto age = static_cast<std::int64_t>(wall_clock() - static_cast<UnixMs>(number));
+    const bool is_idle_time = label == "idle" || (i == 2 && reply.items.size() == 4);
+    if (label.starts_with("radix-tree")) {
+      item.head = "a count of nodes";
+    } else if (age > -kHalfAnHour && age < 3 * kHalfAnHour) {
+      item.head = age > kHalfAnHour ? "an hour ago" : "now";
+    } else if (is_idle_time) {
+      item.head = number > kHalfAnHour ? "long" : "briefly";
+    }
+  }
+}
+
+Bytes specified_part(BytesView name, ParsedReply reply) {
+  if (name == "xinfo" || name == "xpending") blur_times(reply);
   if (name == "memory" && reply.head.starts_with(':')) return "a size";
   if (!is_among(name,
                 {"hgetall", "hkeys", "hvals", "smembers", "sinter", "sunion", "sdiff", "keys"})) {
@@ -120,7 +143,8 @@ void Comparison::compare_reply(const Words& command, Within within) {
   const Bytes& name = command[0];
   if (has_lexical_range(command) && !keys_in(command).empty())
     level_scores(keys_in(command).back());
-  const bool may_block = name.starts_with('b') && within == Within::kNothing;
+  const bool may_block =
+      (name.starts_with('b') || name.starts_with("xread")) && within == Within::kNothing;
   const ParsedReply redis = ask(Side::kRedis, command, may_block ? Within::kTransaction : within);
   // If only Steward accepted a bad timeout, it would wait and answer nothing more.
   if (may_block && (redis.is_null() || redis.is_error())) within = Within::kTransaction;
@@ -216,6 +240,7 @@ Bytes Comparison::describe_key(Side side, const Bytes& key) {
   if (type == "+set") read = {"smembers", key};
   if (type == "+list") read = {"lrange", key, "0", "-1"};
   if (type == "+zset") read = {"zrange", key, "0", "-1", "withscores"};
+  if (type == "+stream") read = {"xinfo", "stream", key, "full", "count", "0"};
   return type + deadline + " " + specified_part(read[0], ask(side, read));
 }
 
@@ -237,8 +262,10 @@ void Comparison::restart_with(const std::vector<Words>& commands) {
   differences_.check({"flushdb"}, "and what follows", pair_.ours(bytes), pair_.redis(bytes));
 }
 
-void Comparison::expect_all_commands_used() const {
+void Comparison::expect_all_commands_used(Subjects subjects) const {
   for (const kv::CommandSpec& spec : kv::commands()) {
+    const bool is_on_streams = spec.type == kv::KeyType::kStream;
+    if (is_on_streams != (subjects == Subjects::kStreams) || !spec.stands_for.empty()) continue;
     EXPECT_TRUE(!spec.is_on_collections() || used_.contains(Bytes(spec.name)))
         << spec.name << " has never succeeded. Add it to tests/redis/forms.";
   }

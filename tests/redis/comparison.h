@@ -1,6 +1,7 @@
 // Runs single commands on Steward and on Redis, and compares replies and keys. It ignores only what
 // Redis leaves open or decides by its encoding: the order of hashes and sets, random choices, the
-// pages of a scan, the notation of scores in ZSCAN, and the sign of a score of zero.
+// pages of a scan, the notation of scores in ZSCAN, the sign of a score of zero, and the times and
+// nodes of a stream.
 #pragma once
 
 #include <set>
@@ -12,6 +13,7 @@
 namespace steward::test {
 
 enum class Within { kNothing, kTransaction, kScript };
+enum class Subjects { kStreams, kOtherCollections };
 
 // The keys of a command, or none if the table does not accept it.
 Words keys_in(const Words& command);
@@ -28,8 +30,8 @@ class Comparison {
   void compare_keys(const Words& command);
   // Makes these commands the only ones that have run, unless they still are.
   void restart_with(const std::vector<Words>& commands);
-  // Every command on collections must have had a reply other than an error or a null.
-  void expect_all_commands_used() const;
+  // Every such command must have had a reply other than an error or a null.
+  void expect_all_commands_used(Subjects subjects = Subjects::kOtherCollections) const;
 
  private:
   enum class Side { kOurs, kRedis };

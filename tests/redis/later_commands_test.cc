@@ -271,8 +271,8 @@ TEST_F(LaterCommands, WhatRedisHasAndStewardLacksIsNamedAsUnsupported) {
     if (name == "quit" || name == "multi" || name.starts_with("pf") || name == "post") continue;
     EXPECT_EQ(pair.ours(encode({name})).find("with args beginning"), Bytes::npos) << name;
   }
-  EXPECT_EQ(pair.ours("XADD a b c\r\n"),
-            "-ERR unknown command 'XADD': Steward does not support it\r\n");
+  EXPECT_EQ(pair.ours("PFADD a b c\r\n"),
+            "-ERR unknown command 'PFADD': Steward does not support it\r\n");
 }
 
 }  // namespace

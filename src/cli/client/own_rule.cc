@@ -36,14 +36,14 @@ OwnRule OwnRule::ask_any_service(SiteClient& client, bool accountability) {
 }
 
 Status OwnRule::check_reads_everything() const {
-  if (!rule_ || kv::Permit(&*rule_, nullptr).may_read_everything()) return {};
+  if (!rule_ || kv::Permit(&*rule_, nullptr).may_read_everything(Rules::newest())) return {};
   return bad_input(
       "NOPERM the rule of this client's key does not let it read all keys: use another --client, "
       "or add '%R~*' and +@read with `steward acl set --key`");
 }
 
 Status OwnRule::check_writes_everything() const {
-  if (!rule_ || kv::Permit(&*rule_, nullptr).may_write_everything()) return {};
+  if (!rule_ || kv::Permit(&*rule_, nullptr).may_write_everything(Rules::newest())) return {};
   return bad_input(
       "NOPERM the rule of this client's key does not let it write all keys: use another --client, "
       "or add '~*' and +@write with `steward acl set --key`");

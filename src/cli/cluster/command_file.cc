@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "cli/import/stream_part.h"
 #include "gateway/resp.h"
 #include "wire/limits.h"
 
@@ -40,6 +41,13 @@ void CommandFile::add_members(BytesView key, kv::KeyType type, std::span<const B
     temporary_key_ = key.substr(0, limits::kMaxKeyBytes - kTemporaryKeySuffix.size());
     temporary_key_ += kTemporaryKeySuffix;
     write({"DEL", temporary_key_});
+  }
+  if (type == kv::KeyType::kStream) {
+    for (const Bytes& word : words) {
+      const kv::Command part = importing::StreamPart::decode(word).command_on(temporary_key_);
+      write({part.args().begin(), part.args().end()});
+    }
+    return;
   }
   const std::size_t width = words_per_member(type);
   while (!words.empty()) {

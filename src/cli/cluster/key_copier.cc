@@ -89,10 +89,11 @@ Status KeyCopier::copy_alone(const Bytes& key) {
     if (!end) return end.error();
     if (*end != ValuePage::Kind::kChanged) return {};
   }
-  return Error{ErrorCode::kUnavailable,
-               "the key " + kv::shown_key(key) +
-                   " is a long list whose elements keep moving, or it keeps changing its type: "
-                   "pause the clients that change it, or use --snapshot"};
+  return Error{
+      ErrorCode::kUnavailable,
+      "the key " + kv::shown_key(key) +
+          " is a long list whose elements keep moving, or it keeps changing its type or losing "
+          "groups: pause the clients that change it, or use --snapshot"};
 }
 
 Result<ValuePage::Kind> KeyCopier::copy_pages(ValueReader& reader) {

@@ -5,7 +5,9 @@
 
 #include "cli/client/presentable.h"
 #include "cli/cluster/type_commands.h"
+#include "process/output.h"
 #include "service/request/reply.h"
+#include "service/request/shown_key.h"
 #include "wire/limits.h"
 
 namespace steward::cli {
@@ -37,6 +39,9 @@ Status take_bulks(const kv::Value& reply, ValuePage& page) {
 void ValueReader::ask(kv::Request& request) const {
   if (type_ == kv::KeyType::kString) {
     add_command(request, {"GET", key_});
+  } else if (stream_) {
+    const std::vector<Bytes> words = stream_->next_command(count_);
+    request.add_commands()->mutable_args()->Add(words.begin(), words.end());
   } else if (type_ == kv::KeyType::kList) {
     add_command(request, {"LRANGE", key_, std::to_string(rank_ - overlap_.size()),
                           std::to_string(rank_ + count_ - 1)});
@@ -50,10 +55,23 @@ void ValueReader::ask(kv::Request& request) const {
 Result<ValuePage> ValueReader::take(const kv::Response& response, int first) {
   using Kind = ValuePage::Kind;
   const kv::Value& reply = response.values(first);
-  if (reply.error() == kv::kWrongType) return ValuePage{Kind::kChanged};
+  if (reply.error() == kv::kWrongType || importing::StreamReader::has_gone(reply)) {
+    return ValuePage{Kind::kChanged};
+  }
   const bool lacks_deadline = first + 1 == response.values_size();
   const bool is_too_large =
       lacks_deadline || reply.error() == kv::kReplyTooLarge || reply.error() == kv::kTooManyMembers;
+  if (is_too_large && stream_ && stream_->skip_consumers()) {
+    process::remark(
+        "a group of the stream {} has too many consumers to list, so the backup omits those "
+        "without pending entries\n",
+        kv::shown_key(key_));
+    return ValuePage{Kind::kMore};
+  }
+  if (is_too_large && stream_ && count_ == 1) {
+    return bad_input("the stream " + kv::shown_key(key_) +
+                     " has too many groups to list: destroy unused ones, or use --snapshot");
+  }
   if (is_too_large && count_ > 1) {
     count_ = (count_ + 3) / 4;
     return ValuePage{Kind::kMore};
@@ -67,12 +85,23 @@ Result<ValuePage> ValueReader::take(const kv::Response& response, int first) {
   if (reply.has_null() || deadline.integer() == kDeadlineOfMissingKey)
     return ValuePage{Kind::kGone};
   ValuePage page{.kind = Kind::kLast, .deadline = deadline.integer()};
-  const Status taken = type_ == kv::KeyType::kString ? take_bulk(reply, page)
-                       : type_ == kv::KeyType::kList ? take_range(reply, page)
-                                                     : take_scan(reply, page);
-  if (!taken) return taken.error();
+  if (const Status taken = take_value(reply, page); !taken) return taken.error();
   if (reply.ByteSizeLong() < kSmallPageBytes) count_ = std::min(2 * count_, most_);
   return page;
+}
+
+Status ValueReader::take_value(const kv::Value& reply, ValuePage& page) {
+  if (type_ == kv::KeyType::kString) return take_bulk(reply, page);
+  if (stream_) return take_parts(reply, page);
+  return type_ == kv::KeyType::kList ? take_range(reply, page) : take_scan(reply, page);
+}
+
+Status ValueReader::take_parts(const kv::Value& reply, ValuePage& page) {
+  auto parts = stream_->take(reply, count_);
+  if (!parts) return senseless_answer();
+  page.words = *std::move(parts);
+  if (!stream_->is_done()) page.kind = ValuePage::Kind::kMore;
+  return {};
 }
 
 Status ValueReader::take_scan(const kv::Value& reply, ValuePage& page) {

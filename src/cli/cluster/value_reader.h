@@ -7,9 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "cli/import/stream_reader.h"
 #include "common/bytes.h"
 #include "common/result.h"
 #include "service/request/key_type.h"
@@ -22,7 +24,7 @@ struct ValuePage {
     kMore,     // Ask again. There may be no words.
     kLast,     // The value is complete.
     kGone,     // The key does not exist any more.
-    kChanged,  // The key has another type, or the list has shifted, so earlier pages are void.
+    kChanged,  // The key has changed so much that the earlier pages are void.
   };
   Kind kind = Kind::kMore;
   std::vector<Bytes> words = {};  // as CommandFile takes them
@@ -32,7 +34,9 @@ struct ValuePage {
 class ValueReader {
  public:
   ValueReader(Bytes key, kv::KeyType type, std::size_t members_per_page)
-      : key_(std::move(key)), type_(type), most_(members_per_page), count_(members_per_page) {}
+      : key_(std::move(key)), type_(type), most_(members_per_page), count_(members_per_page) {
+    if (type == kv::KeyType::kStream) stream_.emplace(key_);
+  }
 
   const Bytes& key() const { return key_; }
   kv::KeyType type() const { return type_; }
@@ -44,6 +48,8 @@ class ValueReader {
  private:
   Status take_scan(const kv::Value& reply, ValuePage& page);
   Status take_range(const kv::Value& reply, ValuePage& page);
+  Status take_parts(const kv::Value& reply, ValuePage& page);
+  Status take_value(const kv::Value& reply, ValuePage& page);
 
   Bytes key_;
   kv::KeyType type_;
@@ -52,6 +58,7 @@ class ValueReader {
   Bytes cursor_ = "0";
   std::size_t rank_ = 0;        // of the next element of a list
   std::vector<Bytes> overlap_;  // the elements just before that
+  std::optional<importing::StreamReader> stream_;
 };
 
 void add_command(kv::Request& request, std::initializer_list<BytesView> words);

@@ -3,7 +3,7 @@ steward_library(import
     file_source.cc file_walk.cc findings.cc import_progress.cc inspection.cc key_writer.cc
     piece_cutter.cc read_budget.cc redis_address.cc redis_connection.cc redis_source.cc
     redis_walk.cc repeated_keys.cc resp_reader.cc server_facts.cc server_watch.cc source.cc
-    tally.cc target.cc
+    stream_part.cc stream_reader.cc tally.cc target.cc
   DEPS steward_service steward_gateway OpenSSL::SSL HEADERS wire JOINED)
 # It uses cli/client and cli/acl, which its programs provide.
 steward_library(import_command SOURCES import.cc DEPS steward_import steward_process HEADERS net

@@ -9,13 +9,13 @@ TEST(Check, ItNamesEveryObstacleBeforeAnyWrite) {
   ImportRig rig;
   const Bytes large(limits::kMaxValueBytes + 1, 'x');
   rig.source.text = resp({"SADD twice a", "SET text " + large, "RPUSH list " + large + " " + large,
-                          "SET " + Bytes(1025, 'k') + " v", "XADD events 1-1 a b",
-                          "XGROUP CREATE events g 0", "PEXPIREAT events 1", "ZADD zset nan a",
-                          "HMSET hash a 1", "HPEXPIREAT hash 1 FIELDS 1 a", "HMSET hash b 1",
-                          "SADD twice b", "SELECT 3", "SET a b"});
+                          "SET " + Bytes(1025, 'k') + " v", "XADD events 1-1 a " + large,
+                          "XGROUP CREATE events g 0", "ZADD zset nan a", "HMSET hash a 1",
+                          "HPEXPIREAT hash 1 FIELDS 1 a", "HMSET hash b 1", "SADD twice b",
+                          "SELECT 3", "SET a b"});
   const auto copied = rig.copy();
   for (const char* words :
-       {"512 KiB: 'text', 'list'\n", "1 KiB: 'kkk", "'events' (stream)", "no number: 'zset'",
+       {"512 KiB: 'text', 'list', 'events'\n", "1 KiB: 'kkk", "no number: 'zset'",
         "removes: 'hash'", "does: 'twice'\n", "--database: database 3"}) {
     EXPECT_TRUE(fails_with(copied, words));
   }

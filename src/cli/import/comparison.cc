@@ -1,19 +1,49 @@
 #include "cli/import/comparison.h"
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cli/import/inspection.h"
+#include "cli/import/stream_part.h"
 #include "process/output.h"
 #include "service/request/scores.h"
+#include "service/request/stream_id.h"
 
 namespace steward::cli::importing {
 namespace {
 
 constexpr int kMostComparisons = 3;
 
+// Each has the ID at position 2, and then the fields.
+std::vector<kv::Command> entries_in(const Piece& of_stream) {
+  std::vector<kv::Command> entries;
+  for (const Bytes& word : of_stream.words) {
+    const StreamPart part = StreamPart::decode(word);
+    if (part.is_entry()) entries.push_back(part.command());
+  }
+  return entries;
+}
+
+kv::Command lookup_of_entries(const Piece& piece) {
+  const std::vector<kv::Command> entries = entries_in(piece);
+  if (entries.empty()) return command_of({"XRANGE", piece.key.name, "+", "-"});
+  return command_of({"XRANGE", piece.key.name, entries.front().args(2), entries.back().args(2),
+                     "COUNT", std::to_string(entries.size())});
+}
+
+bool is_same_entry(const kv::Command& added, const kv::Value& found) {
+  const auto& parts = found.array().values();
+  return parts.size() == 2 &&
+         kv::StreamId::parse(parts[0].bulk()) == kv::StreamId::parse(added.args(2)) &&
+         std::ranges::equal(added.args() | std::views::drop(StreamPart::kFirstField),
+                            parts[1].array().values(), {}, {}, &kv::Value::bulk);
+}
+
 kv::Command lookup_of(const Piece& piece) {
+  if (piece.key.is_stream()) return lookup_of_entries(piece);
   using enum kv::KeyType;
   const Key& key = piece.key;
   if (key.type == kString) return command_of({"GET", key.name});
@@ -47,6 +77,9 @@ bool confirms(const kv::Value& reply, kv::KeyType type, const Bytes& word) {
 bool has_same_members(const Piece& piece, const kv::Value& reply) {
   const kv::KeyType type = piece.key.type;
   if (piece.key.is_string()) return confirms(reply, type, piece.words.front());
+  if (piece.key.is_stream()) {
+    return std::ranges::equal(entries_in(piece), reply.array().values(), is_same_entry);
+  }
   if (std::cmp_not_equal(reply.array().values_size(), piece.members())) return false;
   std::size_t end = 0;
   for (const kv::Value& one : reply.array().values()) {

@@ -9,6 +9,7 @@
 #include "cli/cluster/command_file.h"
 #include "cli/import/piece_cutter.h"
 #include "cli/import/repeated_keys.h"
+#include "cli/import/stream_part.h"
 #include "process/output.h"
 #include "service/request/reply.h"
 #include "service/request/words.h"
@@ -131,7 +132,6 @@ class FileWalk {
       cutter_.mark(marked_ = head_.offset);
     }
     if (head_.name == "set") return read_string();
-    if (head_.name == "xadd") return skip_stream();
     read_collection();
   }
 
@@ -175,13 +175,25 @@ class FileWalk {
     cutter_.end();
   }
 
-  void skip_stream() {
-    Key key{.name = head_.key};
-    if (is_wanted()) findings_.add(Finding::kOtherType, in_quotes(key.name) + " (stream)");
-    while (head_.name == "xgroup" || (head_.name.starts_with('x') && head_.key == key.name)) {
-      skip_command();
+  // Returns nullopt if the next command is not on this stream. Of an entry far above the limit, it
+  // keeps only enough to show that.
+  std::optional<StreamPart> read_part(BytesView key) {
+    const bool is_on_key = kv::has_word("xadd xsetid xclaim", head_.name) && head_.key == key;
+    if (!is_on_key && head_.name != "xgroup") return std::nullopt;
+    expect(head_.rest > 0);
+    kv::Command command;
+    command.add_args(head_.name);
+    command.add_args(head_.key);
+    for (std::uint64_t i = 0, bytes = 0; i < head_.rest && in_.ok(); ++i) {
+      Bytes word = in_.bulk();
+      if (bytes > 2 * limits::kMaxValueBytes) continue;
+      bytes += word.size() + 1;
+      command.add_args(std::move(word));
     }
-    read_deadline(key);
+    std::optional<StreamPart> part;
+    if (in_.ok()) expect(part.emplace(std::move(command)).rebuilds(key));
+    advance();
+    return part;
   }
 
   // The size, the deadline and, in a backup, the name follow the members. It therefore skips the
@@ -194,9 +206,10 @@ class FileWalk {
       advance();
     }
     const std::uint64_t first = head_.offset;
-    count_members(key);
+    const Bytes written_name = key.name;
+    head_.is("xadd", key.name) ? count_entries(key) : count_members(key);
     if (skip_hash_with_deadlines(key)) return;
-    expect(key.size > 0);
+    expect(key.size > 0 || key.is_stream());
     if (is_temporary) {
       // The key changed while the backup read it.
       if (head_.is("del", key.name) && head_.rest == 0) return advance();
@@ -209,7 +222,7 @@ class FileWalk {
     if (!begin(key)) return;
     const std::uint64_t end = head_.offset;
     go_to(first);
-    read_members(key);
+    key.is_stream() ? read_parts(written_name) : read_members(key);
     go_to(end);
   }
 
@@ -221,6 +234,18 @@ class FileWalk {
       key.size += head_.rest / width;
       skip_command();
     }
+  }
+
+  void count_entries(Key& key) {
+    key.type = kv::KeyType::kStream;
+    while (const auto part = read_part(key.name)) key.size += part->is_entry() ? 1U : 0U;
+  }
+
+  void read_parts(BytesView key) {
+    for (auto part = read_part(key); part && goes_on(); part = read_part(key)) {
+      cutter_.add(part->encode());
+    }
+    if (in_.ok()) cutter_.end();
   }
 
   bool skip_hash_with_deadlines(const Key& key) {

@@ -42,10 +42,35 @@ TEST(FileWalk, ItReadsOneDatabaseOfARewrite) {
 }
 
 TEST(FileWalk, ItRefusesOtherCommands) {
-  for (const char* line : {"FLUSHALL", "DEL a", "RENAME a b", "EVAL x 0", "SET b", "SET b 1 EX 5",
-                           "SET b 1 NX", "HSET h f", "SADD s", "PEXPIREAT b 5", "PEXPIREAT a soon",
-                           "SELECT 0", "SELECT -1", "MULTI", "FUNCTION FLUSH"}) {
+  for (const char* line : {"FLUSHALL",
+                           "DEL a",
+                           "RENAME a b",
+                           "EVAL x 0",
+                           "SET b",
+                           "SET b 1 EX 5",
+                           "SET b 1 NX",
+                           "HSET h f",
+                           "SADD s",
+                           "PEXPIREAT b 5",
+                           "PEXPIREAT a soon",
+                           "SELECT 0",
+                           "SELECT -1",
+                           "MULTI",
+                           "FUNCTION FLUSH",
+                           "XADD x * f v",
+                           "XADD x 1-1 f",
+                           "XADD x MAXLEN 5 1-1 f v",
+                           "XACK x g 1-1",
+                           "XGROUP CREATE x g 0",
+                           "XSETID x 1-1"}) {
     EXPECT_TRUE(fails_with(keys_in(resp({"SET a 1", line})), "file, at byte 27: a backup")) << line;
+  }
+}
+
+TEST(FileWalk, ItRefusesOtherCommandsWithinAStream) {
+  for (const char* line : {"XGROUP CREATE other g 0", "XGROUP DESTROY x g", "XGROUP",
+                           "XGROUP CREATE", "XCLAIM x g", "XADD x", "XDEL x 1-1"}) {
+    EXPECT_TRUE(fails_with(keys_in(resp({"XADD x 1-1 f v", line})), "a backup")) << line;
   }
 }
 

@@ -21,9 +21,9 @@ const char* description_of(Finding kind) {
     case Finding::kOtherType:
       return "keys of a type that Steward does not have";
     case Finding::kLongKey:
-      return "keys whose names exceed 1 KiB";
+      return "keys with a name, group or consumer above 1 KiB";
     case Finding::kLargeValue:
-      return "keys with a value, field or member above 512 KiB";
+      return "keys with a value, field, member or entry above 512 KiB";
     case Finding::kBadScore:
       return "sorted sets with a score that is no number";
     case Finding::kFieldDeadlines:

@@ -2,19 +2,51 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
+
+#include "cli/import/stream_part.h"
+#include "process/output.h"
 
 namespace steward::cli::importing {
 namespace {
 
 constexpr int kWordsPerMset = 256;
+// Each part of a stream is a command of its own, which takes as much work as so many members.
+constexpr std::size_t kMembersPerPart = 4;
+
+void add_commands_of(Piece& piece, const Bytes& name, Commands& commands) {
+  if (piece.key.is_stream()) {
+    for (const Bytes& word : piece.words) {
+      commands.push_back(StreamPart::decode(word).command_on(name));
+    }
+    return;
+  }
+  const kv::KeyType type = piece.key.type;
+  kv::Command& adding = commands.emplace_back(command_of({command_that_adds(type), name}));
+  const std::size_t swap = type == kv::KeyType::kSortedSet ? 1 : 0;  // ZADD takes the score first.
+  for (std::size_t i = 0; i < piece.words.size(); ++i) {
+    adding.add_args(std::move(piece.words[i ^ swap]));
+  }
+}
+
+// Only an XCLAIM has an array as its reply, which is empty if the entry has left its stream.
+void warn_of_lost_claims(const kv::Response& response) {
+  const auto lost = std::ranges::count_if(response.values(), [](const kv::Value& reply) {
+    return reply.has_array() && reply.array().values().empty();
+  });
+  if (lost == 0) return;
+  process::remark("the import leaves out {} pending IDs whose entries were deleted or trimmed\n",
+                  lost);
+}
 
 }  // namespace
 
 Status KeyWriter::add(Piece piece, const BookmarkPtr& bookmark) {
   if (!open_.bookmark) open_.bookmark = bookmark;
-  open_.members += piece.members() + (piece.key.is_string() ? 0 : 2);
+  open_.members += piece.members() * (piece.key.is_stream() ? kMembersPerPart : 1);
+  open_.members += piece.key.is_string() ? 0U : 2U;
   open_.bytes += piece.bytes + piece.key.name.size();
   // The batches of a list wait for each other, but its pieces are cheap and at most half as large.
   const std::size_t within_key = piece.key.type == kv::KeyType::kList ? 4 : 2;
@@ -46,12 +78,10 @@ void KeyWriter::add_members(Piece& piece) {
     name_ = fence_.fresh_name();
     is_partly_sent_ = false;
   }
-  // Only the elements of a list and the final count depend on the order of the pieces.
-  open_.follows_earlier |= is_partly_sent_ && (type == kv::KeyType::kList || piece.is_last);
-  kv::Command& adding = open_.commands.emplace_back(command_of({command_that_adds(type), name_}));
-  const std::size_t swap = type == kv::KeyType::kSortedSet ? 1 : 0;  // ZADD takes the score first.
-  for (std::size_t i = 0; i < piece.words.size(); ++i)
-    adding.add_args(std::move(piece.words[i ^ swap]));
+  // Only lists, streams and the final count depend on the order of the pieces.
+  const bool is_ordered = type == kv::KeyType::kList || piece.key.is_stream();
+  open_.follows_earlier |= is_partly_sent_ && (is_ordered || piece.is_last);
+  add_commands_of(piece, name_, open_.commands);
   if (!piece.is_last) return;
   open_.built.push_back({std::move(piece.key), name_, static_cast<int>(open_.commands.size())});
   open_.commands.push_back(command_of({command_that_counts(type), name_}));
@@ -81,6 +111,7 @@ Status KeyWriter::await_building(std::size_t most) {
     if (!response) return response.error();
     auto renames = renames_for(batch, *response);
     if (!renames) return renames.error();
+    warn_of_lost_claims(*response);
     // A batch without collections queues up too, so that no bookmark stays behind for long.
     renaming_.push_back(
         {batch.bookmark,

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "cli/import/stream_part.h"
 #include "service/request/scores.h"
 #include "wire/limits.h"
 
@@ -27,7 +28,13 @@ void PieceCutter::add(Bytes word) {
     deliver();
     piece_ = std::move(next);
   }
-  if (word.size() > limits::kMaxValueBytes) object(Finding::kLargeValue);
+  if (piece_.key.is_stream()) {
+    const StreamPart part = StreamPart::decode(word);
+    if (part.has_long_name()) object(Finding::kLongKey);
+    if (part.is_too_large()) object(Finding::kLargeValue);
+  } else if (word.size() > limits::kMaxValueBytes) {
+    object(Finding::kLargeValue);
+  }
   if (!begins_member && piece_.key.type == kv::KeyType::kSortedSet && !kv::parse_score(word)) {
     object(Finding::kBadScore);
   }

@@ -36,7 +36,8 @@ ReplySize reply_size_of(const Key& key, std::optional<std::uint64_t> usage) {
   const std::uint64_t stored = std::min(*usage, kMostCountedBytes);
   const std::uint64_t framing = size * words_per_member(key.type) * kFramingBytes;
   const std::uint64_t expected = stored + framing;
-  if (size > kMeasuredMembers) return {expected, kUnknownBytes};
+  // A stream stores equal names of fields only once, so its size does not bound a reply.
+  if (size > kMeasuredMembers || key.is_stream()) return {expected, kUnknownBytes};
   if (key.type != kv::KeyType::kList) return {expected, expected};
   return {expected, stored * kMostCompression + framing};
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "cli/import/piece_cutter.h"
+#include "cli/import/stream_reader.h"
 #include "common/text.h"
 #include "service/request/reply.h"
 
@@ -51,11 +52,12 @@ class RedisWalk {
       std::vector<MeasuredKey> keys = measure(describe(read_names()));
       read_values(keys);
     } while (cursor != 0 && goes_on());
-    return cutter_.status() ? redis_.status() : cutter_.status();
+    if (!cutter_.status()) return cutter_.status();
+    return in_.ok() ? change_ : redis_.status();
   }
 
  private:
-  bool goes_on() const { return in_.ok() && cutter_.status().ok(); }
+  bool goes_on() const { return in_.ok() && cutter_.status().ok() && change_.ok(); }
 
   void expect(bool makes_sense) {
     if (!makes_sense) in_.fail(bad_input("its reply makes no sense"));
@@ -156,7 +158,7 @@ class RedisWalk {
       sum = sum + reply;
       const bool fits = key.is_string() ? length == 0 || budget.admits(sum)
                                         : key.size <= kMembersPerPage && budget.admits(sum);
-      if (!fits) break;
+      if (!fits || key.is_stream()) break;
       ++length;
     }
     return length;
@@ -199,7 +201,7 @@ class RedisWalk {
 
   // A scan ignores its COUNT if the collection has a compact encoding.
   bool is_scanned_at_once(const Key& key) {
-    if (key.type == kv::KeyType::kList) return false;
+    if (key.type == kv::KeyType::kList || key.is_stream()) return false;
     redis_.send({"OBJECT", "ENCODING", key.name});
     const std::string header = in_.line();
     if (!header.starts_with('$') || header == "$-1") return false;
@@ -219,7 +221,8 @@ class RedisWalk {
     const std::string reason =
         measured.reply.worst == kUnknownBytes
             ? fmt::format(
-                  "its size is unknown (MEMORY USAGE is refused, or the key has over {} "
+                  "its size is unknown (MEMORY USAGE is refused, or the key is a stream or has "
+                  "over {} "
                   "members): run `CONFIG SET maxmemory-policy noeviction` there",
                   kMeasuredMembers)
             : fmt::format("too little of its maxmemory is free for a reply of up to {} KiB: {}",
@@ -248,6 +251,7 @@ class RedisWalk {
     }
     if (!in_.ok()) return;
     cutter_.begin(key);
+    if (key.is_stream()) return read_stream(measured, member_bytes);
     std::uint64_t next = 0;  // a rank or a cursor
     do {
       const std::uint64_t count = reading_.budget().members_per_page(key, whole, member_bytes);
@@ -266,6 +270,32 @@ class RedisWalk {
       member_bytes = std::max((in_.offset() - offset) / members, member_bytes / 2);
       read_field_deadlines();
     } while (next != 0 && goes_on());
+    if (in_.ok()) cutter_.end();
+  }
+
+  // Its count of entries may be right, so only expiry may end a stream without all its groups.
+  void end_lost_stream(const Key& key) {
+    redis_.send({"TIME"});
+    if (key.has_expired(redis_.read_time())) return cutter_.end();
+    change_ =
+        source_has_changed("the stream " + in_quotes(key.name) + " or a group of it has gone");
+  }
+
+  void read_stream(const MeasuredKey& measured, std::uint64_t entry_bytes) {
+    for (StreamReader reader(measured.key.name); !reader.is_done() && goes_on();) {
+      const std::uint64_t count =
+          reading_.budget().members_per_page(measured.key, measured.reply, entry_bytes);
+      const std::uint64_t offset = in_.offset();
+      redis_.send({}, reader.next_command(count));
+      const kv::Value reply = in_.value();
+      if (StreamReader::has_gone(reply)) return end_lost_stream(measured.key);
+      if (reply.has_error()) in_.fail(bad_input("it answers: " + only_characters(reply.error())));
+      auto parts = reader.take(reply, count);
+      expect(parts.has_value());
+      if (!in_.ok()) return;
+      entry_bytes = std::max((in_.offset() - offset) / count, entry_bytes / 2);
+      for (Bytes& part : *parts) cutter_.add(std::move(part));
+    }
     if (in_.ok()) cutter_.end();
   }
 
@@ -313,6 +343,7 @@ class RedisWalk {
   std::unordered_set<Bytes> names_of_page_;
   std::vector<Bytes> asked_hashes_;  // A reply to HPEXPIRETIME is outstanding for each.
   std::optional<Bytes> reported_hash_;
+  Status change_;  // It is an error once the walk itself has seen the source change.
   bool tells_deadlines_ = true;
 };
 

@@ -10,6 +10,9 @@ namespace steward::cli::importing {
 namespace {
 
 constexpr std::size_t kLongestLine = 4 << 10;
+constexpr std::size_t kMostHeldBytes = 1 << 30;
+constexpr std::size_t kHeldBytesPerElement = 64;
+constexpr int kDeepestReply = 8;
 
 }  // namespace
 
@@ -113,6 +116,33 @@ Bytes RespReader::bulk(std::size_t limit) {
   auto text = bulk_or_null(limit);
   if (!text) fail(bad_input("a string has a negative length"));
   return std::move(text).value_or("");
+}
+
+kv::Value RespReader::value() {
+  kv::Value whole;
+  std::size_t room = kMostHeldBytes;
+  fill(whole, 0, room);
+  return whole;
+}
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth is limited.
+void RespReader::fill(kv::Value& value, int depth, std::size_t& room) {
+  const std::optional<char> type = peek();
+  if (type == '$') {
+    if (auto text = bulk_or_null()) value.set_bulk(*std::move(text));
+  } else if (type == ':') {
+    value.set_integer(integer());
+  } else if (type == '-' && depth == 0) {
+    value.set_error(header('-'));
+  } else {
+    std::int64_t left = number('*');
+    if (left >= 0) value.mutable_array();
+    if (depth == kDeepestReply) fail(bad_input("a reply is nested too deeply"));
+    for (; left > 0 && ok(); --left) fill(*value.mutable_array()->add_values(), depth + 1, room);
+  }
+  const std::size_t bytes = kHeldBytesPerElement + value.bulk().size();
+  if (bytes > room) fail(bad_input("a reply exceeds 1 GiB"));
+  room -= std::min(bytes, room);
 }
 
 }  // namespace steward::cli::importing

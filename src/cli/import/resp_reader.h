@@ -14,6 +14,7 @@
 
 #include "common/bytes.h"
 #include "common/result.h"
+#include "service/request/kv.pb.h"
 #include "wire/limits.h"
 
 namespace steward::cli::importing {
@@ -43,12 +44,15 @@ class RespReader {
   // Of a string that exceeds `limit`, these return one byte more than that.
   std::optional<Bytes> bulk_or_null(std::size_t limit = limits::kMaxValueBytes);
   Bytes bulk(std::size_t limit = limits::kMaxValueBytes);
+  // It holds a whole reply, which may be an error. It fails on one that is huge or deeply nested.
+  kv::Value value();
 
  private:
   BytesView available();  // It fails at the end.
   std::string raw_line();
   std::string header(char type);
   std::int64_t number(char type);
+  void fill(kv::Value& value, int depth, std::size_t& room);
 
   const Input input_;
   Bytes buffer_ = Bytes(64 << 10, '\0');

@@ -23,16 +23,18 @@ inline constexpr BytesView kBuildingPrefix = "steward-import:building:";
 struct Key {
   Bytes name = {};
   kv::KeyType type = kv::KeyType::kString;
-  std::uint64_t size = 0;         // the bytes of a string, or the members of a collection
+  std::uint64_t size = 0;         // as command_that_counts() returns it
   UnixMs deadline = 0;            // 0 means none.
   bool is_deadline_exact = true;  // Before version 7, Redis tells only the time to live.
 
   bool is_string() const { return type == kv::KeyType::kString; }
+  bool is_stream() const { return type == kv::KeyType::kStream; }
   bool has_expired(UnixMs now) const { return deadline != 0 && deadline <= now; }
 };
 
 // It has at least one member, and a string counts as one. The pieces of a key follow each other.
-// They may repeat members, except those of a list.
+// They may repeat members, except those of a list or a stream. A stream's members are its parts
+// (stream_part.h).
 struct Piece {
   Key key = {};
   std::vector<Bytes> words = {};  // A field precedes its value, and a member its score.

@@ -104,7 +104,8 @@ std::optional<std::string> CommandGuard::check_rules(const ParsedCommand& parsed
   auto refusal = permit.check({spec, command});
   if (const auto* verb = parsed.row.as<SubscriptionVerb>(); verb != nullptr && verb->joins) {
     for (int i = 1; i < command.args_size() && !refusal; ++i) {
-      refusal = kv::check_permission(permit, verb->topic(command.args(i), session_.login));
+      refusal = kv::check_permission(permit, verb->topic(command.args(i), session_.login),
+                                     Rules::newest());
     }
   }
   if (!refusal || allows_named_database(permit, parsed)) return std::nullopt;

@@ -19,15 +19,17 @@ bool too_many_names(const kv::Command& command, kv::Value& reply) {
   return true;
 }
 
-// Returns the map for the parameters of `method`.
+// Returns the map for the parameters of `method`. A keyword is searched for from `position` on.
 kv::Values& add_key_spec(std::string_view access, int position, const char* method,
-                         kv::Values& specs) {
+                         kv::Values& specs, const char* keyword = nullptr) {
   kv::Values& map = *specs.add_values()->mutable_map();
   kv::Values& flags = *add_entry(map, "flags").mutable_set();
   for (const std::string& word : words_in(access)) flags.add_values()->set_simple(word);
   kv::Values& begin = *add_entry(map, "begin_search").mutable_map();
-  add_entry(begin, "type").set_bulk("index");
-  add_entry(*add_entry(begin, "spec").mutable_map(), "index").set_integer(position);
+  add_entry(begin, "type").set_bulk(keyword == nullptr ? "index" : "keyword");
+  kv::Values& start = *add_entry(begin, "spec").mutable_map();
+  if (keyword != nullptr) add_entry(start, "keyword").set_bulk(keyword);
+  add_entry(start, keyword == nullptr ? "index" : "startfrom").set_integer(position);
   kv::Values& find = *add_entry(map, "find_keys").mutable_map();
   add_entry(find, "type").set_bulk(method);
   return *add_entry(find, "spec").mutable_map();
@@ -60,6 +62,11 @@ void describe_keys(const kv::CommandSpec& spec, kv::Values& specs) {
     add_entry(counted, "keynumidx").set_integer(0);
     add_entry(counted, "firstkey").set_integer(1);
     add_entry(counted, "keystep").set_integer(1);
+  } else if (spec.keys.streams_from != 0) {
+    kv::Values& half = add_key_spec(access, spec.keys.streams_from, "range", specs, "STREAMS");
+    add_entry(half, "lastkey").set_integer(-1);
+    add_entry(half, "keystep").set_integer(1);
+    add_entry(half, "limit").set_integer(2);
   } else {
     add_range(access, first, spec.keys.last);
   }
@@ -161,14 +168,16 @@ void run_command_getkeys(const LocalCall& call) {
   if (!spec->accepts(inner.args_size())) {
     return kv::set_error(call.reply, "ERR Invalid number of arguments specified for command");
   }
+  const kv::CheckedCommand checked(*spec, inner);
   const int count_at = spec->keys.count_at;
-  if (count_at != 0 && !spec->runs_script() && kv::declared_keys(inner, count_at) == 0) {
+  const bool lacks_keys =
+      count_at != 0 ? kv::declared_keys(inner, count_at) == 0 : checked.count_keys() == 0;
+  if (lacks_keys && !spec->runs_script()) {
     return kv::set_error(call.reply, "ERR Invalid arguments specified for command");
   }
   kv::Values& keys = *call.reply.mutable_array();
-  kv::CheckedCommand(*spec, inner).for_each_key([&](const Bytes& key, const kv::Use& /*use*/) {
-    keys.add_values()->set_bulk(key);
-  });
+  checked.for_each_key(
+      [&](const Bytes& key, const kv::Use& /*use*/) { keys.add_values()->set_bulk(key); });
 }
 
 void run_command_info(const LocalCall& call) {

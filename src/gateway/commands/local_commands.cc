@@ -285,7 +285,7 @@ std::string wrong_arity_error(const kv::CommandSpec& spec, const kv::Command& co
   if (spec.subcommands.empty() || command.args_size() < 2) return "ERR " + kv::arity_error(spec);
   const std::string word = kv::quotable(command.args(1), 64);
   if (!kv::has_word(spec.subcommands, lower_case(word))) {
-    return "ERR unknown subcommand '" + word + "': Steward does not support it";
+    return "ERR " + kv::unsupported_subcommand_error(command);
   }
   return "ERR wrong number of arguments for '" + std::string(spec.name) + "|" + lower_case(word) +
          "' command";

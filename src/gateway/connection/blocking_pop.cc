@@ -4,9 +4,11 @@
 #include <charconv>
 
 #include "gateway/commands/replies.h"
+#include "gateway/connection/stream_tails.h"
 #include "gateway/subscriptions/fan_out.h"
 #include "service/commands/command_table.h"
 #include "service/request/blocking.h"
+#include "service/request/stream_read.h"
 #include "wire/limits.h"
 
 namespace steward::gateway {
@@ -29,6 +31,7 @@ std::uint64_t demand_of(const kv::CommandSpec& spec, const kv::Command& command)
 }  // namespace
 
 bool is_pop(const kv::CommandSpec& spec) {
+  if (spec.type == kv::KeyType::kStream) return false;
   const kv::KeyUse needs = spec.keys.of_first.needs;
   return spec.blocks() || (spec.is_on_collections() && needs.read && needs.write &&
                            !spec.names_members() && !spec.moves());
@@ -37,6 +40,11 @@ bool is_pop(const kv::CommandSpec& spec) {
 kv::Command BlockingPop::begin_step(const kv::CommandSpec& spec, kv::Command command,
                                     bool is_alone) {
   if (state_ == State::kNone && !begin(spec, command)) return command;
+  if (reads_streams()) {
+    auto question = ask_for_tails(spec, command);
+    state_ = question ? State::kResolving : State::kPopping;
+    return question ? *std::move(question) : std::move(command);
+  }
   const bool expects_elements = std::exchange(is_busy_, false) || state_ == State::kFound ||
                                 (session_.is_blocked && shared_.fan_out->waiters().is_invited(id_));
   auto read = is_alone && !expects_elements ? make_read() : std::nullopt;
@@ -101,7 +109,7 @@ void BlockingPop::note_counts(const kv::Request& request, const kv::Response& re
 }
 
 std::optional<OrderedPop> BlockingPop::ordered_pop() const {
-  if (state_ != State::kPopping || spec_->moves()) return std::nullopt;
+  if (state_ != State::kPopping || spec_->moves() || reads_streams()) return std::nullopt;
   // Each element takes at least one byte of the result.
   const auto most = std::min<std::uint64_t>(demand_of(*spec_, command_), limits::kMaxResultBytes);
   return OrderedPop{spec_->type, kv::takes_upper_end(*spec_, command_), std::nullopt, most};
@@ -109,11 +117,15 @@ std::optional<OrderedPop> BlockingPop::ordered_pop() const {
 
 bool BlockingPop::falls_asleep(const kv::Value& reply) {
   if (state_ == State::kNone) return false;
-  if (is_reading() && (reply.has_error() || reply.integer() > 0)) {
+  if (state_ == State::kResolving && reply.has_error()) return false;
+  const bool may_succeed = state_ == State::kResolving
+                               ? fill_in_tails(*spec_, reply, command_)
+                               : is_reading() && (reply.has_error() || reply.integer() > 0);
+  if (may_succeed) {
     state_ = State::kFound;
     return true;
   }
-  if (!is_reading() && !reply.has_null() && !reply.has_null_array()) {
+  if (state_ == State::kPopping && !reply.has_null() && !reply.has_null_array()) {
     is_busy_ = !session_.is_blocked && !reply.has_error();
     return false;
   }
@@ -127,9 +139,18 @@ bool BlockingPop::falls_asleep(const kv::Value& reply) {
 }
 
 void BlockingPop::join_waiters() {
-  shared_.fan_out->waiters().add(id_, {kv::sources_of(*spec_, command_), spec_->type,
-                                       session_.login, session_.wake, demand_of(*spec_, command_)});
+  KeyWaiters::Wait wait{kv::sources_of(*spec_, command_), spec_->type, session_.login,
+                        session_.wake, demand_of(*spec_, command_)};
+  if (reads_streams() && spec_->writes()) {
+    wait.group = command_.args(kv::StreamRead::parse(*spec_, command_).group_at);
+  }
+  shared_.fan_out->waiters().add(id_, std::move(wait));
   session_.is_blocked = true;
+}
+
+bool BlockingPop::needs_latest_state() const {
+  return session_.view == audit::VIEW_LIVE && shared_.reads_linearizably(session_) &&
+         !session_.is_blocked;
 }
 
 bool BlockingPop::has_waited() const {

@@ -1,7 +1,8 @@
 // The blocking pop of one connection, from its first attempt to its reply. An attempt reads whether
 // a key exists, and has the pop ordered only if one does. Each of these steps is the last command
 // of a round. Between them the pop is asleep, and only then can it time out or be cancelled.
-// Not thread-safe. Both references outlive it.
+// A blocking read of streams counts as a pop whose attempt is the read itself
+// (docs/protocols/streams.md#blocking-reads). Not thread-safe. Both references outlive it.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +16,8 @@
 
 namespace steward::gateway {
 
-// Whether the command waits for elements, or removes some and leaves them only in its reply.
+// Whether the command waits for elements, or removes some and leaves them only in its reply. A
+// stream keeps the entries that it delivers.
 bool is_pop(const kv::CommandSpec& spec);
 
 class BlockingPop {
@@ -25,7 +27,7 @@ class BlockingPop {
   BlockingPop(const BlockingPop&) = delete;
   BlockingPop& operator=(const BlockingPop&) = delete;
 
-  // Returns the command to send, which is either the given one or a read. `spec` blocks. If the
+  // Returns the command to send, which is either the given one or a read. The command waits. If the
   // timeout is invalid, nothing begins, and the servers report the error.
   kv::Command begin_step(const kv::CommandSpec& spec, kv::Command command, bool is_alone);
   bool is_reading() const { return state_ == State::kReading; }
@@ -34,9 +36,7 @@ class BlockingPop {
   // Takes each response of the round, whose values answer the first commands of the request.
   void note_counts(const kv::Request& request, const kv::Response& response);
   // Whether the read has to be linearizable.
-  bool needs_latest_state() const {
-    return shared_.reads_linearizably(session_) && !session_.is_blocked;
-  }
+  bool needs_latest_state() const;
   // It is nullopt unless the round can take elements that would have to be returned.
   std::optional<OrderedPop> ordered_pop() const;
   // Takes the last reply of a round. If it returns true, the reply is withheld.
@@ -62,10 +62,11 @@ class BlockingPop {
   std::size_t held_bytes() const { return held_bytes_; }
 
  private:
-  enum class State : std::uint8_t { kNone, kReading, kFound, kPopping, kAsleep };
+  enum class State : std::uint8_t { kNone, kResolving, kReading, kFound, kPopping, kAsleep };
 
   bool is_overdue() const { return deadline_ && shared_.host.now() >= *deadline_; }
   bool begin(const kv::CommandSpec& spec, const kv::Command& command);
+  bool reads_streams() const { return spec_->type == kv::KeyType::kStream; }
   std::optional<kv::Command> make_read() const;
   bool may_run_as_gateway(const kv::Command& read) const;
   void join_waiters();

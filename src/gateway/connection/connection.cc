@@ -10,6 +10,7 @@
 #include "gateway/connection/resends.h"
 #include "gateway/login/logins.h"
 #include "service/commands/command_table.h"
+#include "service/request/blocking.h"
 #include "service/request/reply.h"
 #include "service/request/request_limits.h"
 
@@ -35,11 +36,12 @@ bool is_http(BytesView word) {
 }
 
 // Whether the earlier commands of the round have to be answered before this one.
-bool needs_answer_first(CommandRow row, const kv::Request& earlier, bool has_write) {
+bool needs_answer_first(const ParsedCommand& next, const kv::Request& earlier, bool has_write) {
   if (earlier.commands().empty()) return false;
+  const CommandRow row = next.row;
   // A blocking pop begins with a read under the gateway's own login, and its result is awaited for
   // longer than any other. A move can share an update that is needed anyway.
-  if (row.spec->blocks()) return !row.spec->moves() || !has_write;
+  if (kv::waits(*row.spec, next.command)) return !row.spec->moves() || !has_write;
   // ACL LOG has to show the refusals of the earlier commands, and an earlier CONFIG GET must not
   // show a later CONFIG SET.
   return row.is(Inquiry::kAclLog) || (row.is(Inquiry::kConfigSet) && earlier.wants_memory());
@@ -241,7 +243,7 @@ void Connection::take(ParsedCommand parsed) {
 
 // Commands on subscriptions are answered outside the rounds, so the two kinds wait for each other.
 bool Connection::must_wait(const ParsedCommand& parsed) {
-  round_closed_ = needs_answer_first(parsed.row, request_, author_.has_write()) ||
+  round_closed_ = needs_answer_first(parsed, request_, author_.has_write()) ||
                   (parsed.row.is(Inquiry::kInfo) && !request_.commands().empty() &&
                    !guard_.user_may_count_keys());
   if (round_closed_) return true;
@@ -372,7 +374,7 @@ void Connection::run_on_store(const kv::CommandSpec& spec, kv::Command command) 
   if (error) return reply_error(*error);
   // Servers name the writers of its keys as alternatives only if it travels alone.
   round_closed_ |= tracks() && spec.is_on(kv::Target::kAlternativeKeys);
-  if (spec.blocks() && !request_.atomic()) return run_pop(spec, std::move(command));
+  if (!request_.atomic() && kv::waits(spec, command)) return run_pop(spec, std::move(command));
   Slot slot{.kind = watches ? Slot::Kind::kWatch : Slot::Kind::kService};
   slot.ordered = spec.writes();
   // The first call of an iteration has been linearizable, and the later ones see no older state.
@@ -389,9 +391,9 @@ void Connection::run_pop(const kv::CommandSpec& spec, kv::Command command) {
   for (const kv::Command& count : pop_.make_counts()) {
     ask_service(kv::check(count).spec(), count, {.kind = Slot::Kind::kWithheld});
   }
-  const bool pops = !pop_.is_reading();
-  const kv::CommandSpec& step = pops ? spec : kv::check(command).spec();
-  ask_service(step, std::move(command), {Slot::Kind::kService, pops, pop_.needs_latest_state()});
+  const kv::CommandSpec& step = kv::check(command).spec();
+  ask_service(step, std::move(command),
+              {Slot::Kind::kService, step.writes(), pop_.needs_latest_state()});
 }
 
 void Connection::run_inquiry(Inquiry inquiry, const kv::Command& command) {

@@ -5,11 +5,10 @@
 #include "common/probe.h"
 
 namespace steward::gateway {
-namespace {
 
-std::size_t weight_of_key(BytesView key, BytesView login) { return key.size() + login.size() + 64; }
-
-}  // namespace
+std::size_t KeyWaiters::QueueName::weight(BytesView login) const {
+  return key.size() + (group ? group->size() : 0) + login.size() + 64;
+}
 
 // --- waiters
 
@@ -26,13 +25,14 @@ void KeyWaiters::add(Id id, Wait wait) {
     return;
   }
   for (const Bytes& key : wait.keys) {
-    const auto queue = queues_.try_emplace({key, wait.type}).first;
+    const auto queue = queues_.try_emplace({key, wait.type, wait.group}).first;
+    queue->second.serves_all = wait.type == kv::KeyType::kStream && !wait.group;
     const auto [entry, is_new] = queue->second.handles.try_emplace(login);
     if (is_new) {
       entry->second = subscribe(queue, login, 0);
-      bytes_ += weight_of_key(key, login);
+      bytes_ += queue->first.weight(login);
     }
-    if (subscriptions_.at(entry->second).waiters++ == 0) used_bytes_ += weight_of_key(key, login);
+    if (subscriptions_.at(entry->second).waiters++ == 0) used_bytes_ += queue->first.weight(login);
     queue->second.waiters.insert(id);
     waiter.queues.push_back(queue);
   }
@@ -42,9 +42,10 @@ void KeyWaiters::add(Id id, Wait wait) {
 std::size_t KeyWaiters::added_bytes(const Wait& wait, const Bytes& login) const {
   std::size_t bytes = 0;
   for (const Bytes& key : wait.keys) {
-    const auto queue = queues_.find({key, wait.type});
+    const QueueName name{key, wait.type, wait.group};
+    const auto queue = queues_.find(name);
     if (queue == queues_.end() || !queue->second.handles.contains(login)) {
-      bytes += weight_of_key(key, login);
+      bytes += name.weight(login);
     }
   }
   return bytes;
@@ -54,6 +55,7 @@ void KeyWaiters::note_empty(Id id) {
   Waiter& waiter = waiters_.at(id);
   waiter.is_invited = false;
   for (const auto& queue : waiter.queues) {
+    if (queue->second.serves_all) continue;
     if (queue->second.ready_at < waiter.tried_at) queue->second.ready_at = 0;
   }
 }
@@ -61,7 +63,10 @@ void KeyWaiters::note_empty(Id id) {
 bool KeyWaiters::take_turn(Id id) {
   Waiter& waiter = waiters_.at(id);
   waiter.stands_aside = false;
-  const auto is_next = [&](const auto& queue) { return next_in(queue->second) == &waiter; };
+  const auto is_next = [&](const auto& queue) {
+    if (queue->second.serves_all) return queue->second.ready_at > waiter.tried_at;
+    return next_in(queue->second) == &waiter;
+  };
   if (!waiter.is_invited && std::ranges::none_of(waiter.queues, is_next)) return false;
   waiter.tried_at = ++events_;
   return true;
@@ -72,7 +77,7 @@ std::vector<Bytes> KeyWaiters::keys_to_count(Id id) const {
   std::vector<Bytes> keys;
   for (const auto& queue : waiter.queues) {
     if (next_in(queue->second) != &waiter || *queue->second.waiters.rbegin() == id) continue;
-    keys.push_back(queue->first.first);
+    keys.push_back(queue->first.key);
     if (keys.size() == kMaxCountedKeys) break;
   }
   return keys;
@@ -83,7 +88,7 @@ void KeyWaiters::note_lengths(Id id, const Lengths& lengths) {
   std::set<Id> served;
   for (const auto& entry : reader.queues) {
     auto& [name, queue] = *entry;
-    const auto length = lengths.find(name.first);
+    const auto length = lengths.find(name.key);
     if (length == lengths.end()) continue;
     if (length->second == 0 && queue.ready_at < reader.tried_at) queue.ready_at = 0;
     allot(queue, length->second, served);
@@ -130,14 +135,14 @@ void KeyWaiters::leave_queues(Id id) {
     Subscription& subscription = subscriptions_.at(handle);
     if (--subscription.waiters > 0) continue;
     subscription.unused_seconds = 0;
-    used_bytes_ -= weight_of_key(queue->first.first, waiter.login);
+    used_bytes_ -= queue->first.weight(waiter.login);
     if (bytes_ - used_bytes_ > kMaxUnusedBytes) drop_unused(handle);
   }
 }
 
 // The waiter that has its turn, or null.
 const KeyWaiters::Waiter* KeyWaiters::next_in(const Queue& queue) const {
-  if (queue.ready_at == 0) return nullptr;
+  if (queue.ready_at == 0 || queue.serves_all) return nullptr;
   for (const Id id : queue.waiters) {
     if (const Waiter& waiter = waiters_.at(id); !waiter.stands_aside) return &waiter;
   }
@@ -154,7 +159,7 @@ KeyWaiters::Handle KeyWaiters::subscribe(Queues::iterator queue, const Bytes& lo
                                          std::size_t waiters) {
   kv::Topic topic;
   topic.set_kind(kv::Topic::KEY);
-  topic.set_name(queue->first.first);
+  topic.set_name(queue->first.key);
   topic.mutable_login()->ParseFromString(login);
   const Handle handle = host_.subscribe(topic);
   subscriptions_.emplace(handle, Subscription{queue, login, waiters});
@@ -166,7 +171,7 @@ void KeyWaiters::drop_unused(Handle handle) {
   if (node.empty()) return;
   const auto queue = node.mapped().queue;
   host_.unsubscribe(handle);
-  bytes_ -= weight_of_key(queue->first.first, node.mapped().login);
+  bytes_ -= queue->first.weight(node.mapped().login);
   queue->second.handles.erase(node.mapped().login);
   if (queue->second.handles.empty()) queues_.erase(queue);
 }
@@ -189,10 +194,12 @@ void KeyWaiters::on_notice(const kv::Follower::Notice& notice) {
     if (notice.kind == Kind::kEnded) {
       on_ended(handle, notice.error);
     } else if (notice.kind == Kind::kSubscribed ||
-               notice.message.value() == kv::type_name(name.second)) {
+               notice.message.value() == kv::type_name(name.type)) {
       found->second.is_confirmed = true;
       queue.ready_at = ++events_;
       wake_next(queue);
+      if (!queue.serves_all) continue;
+      for (const Id id : queue.waiters) waiters_.at(id).wake();
     }
   }
 }

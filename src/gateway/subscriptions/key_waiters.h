@@ -7,6 +7,9 @@
 // also counts the elements, and invites as many of the next waiters as those can serve. Invitations
 // only save time, and no waiter depends on getting one.
 //
+// The consumers of one group of a stream have a queue of their own. The other readers of a stream
+// take nothing from each other, so each has its turn once after each mark.
+//
 // It does no I/O and reads no clock. Not thread-safe.
 #pragma once
 
@@ -14,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -40,12 +44,14 @@ class KeyWaiters {
     kv::Login login;
     std::function<void()> wake;  // The waiter then has to look at error() and take_turn().
     std::uint64_t demand = 1;    // the most elements that its pop takes
+    std::optional<Bytes> group = {};
   };
   using Lengths = std::map<Bytes, std::uint64_t>;  // by key
 
   static constexpr std::size_t kMaxKeys = 1024;       // of one waiter
   static constexpr std::size_t kMaxCountedKeys = 16;  // in one attempt
-  // These count keys and logins, with 64 bytes more for each. Channels share the servers' quota.
+  // These count keys, groups and logins, with 64 bytes more for each. Channels share the servers'
+  // quota.
   static constexpr std::size_t kMaxBytes = 3 << 20;
   static constexpr std::size_t kMaxUnusedBytes = 256 << 10;
   // A subscription outlasts its waiters, because a worker soon waits for the same key again.
@@ -83,12 +89,21 @@ class KeyWaiters {
   std::size_t size() const { return waiters_.size(); }
 
  private:
+  struct QueueName {
+    Bytes key;
+    kv::KeyType type;
+    std::optional<Bytes> group;
+
+    std::size_t weight(BytesView login) const;
+    auto operator<=>(const QueueName&) const = default;
+  };
   struct Queue {
+    bool serves_all = false;
     std::set<Id> waiters;
     std::map<Bytes, Handle> handles;  // by login, because the servers check each user
     std::uint64_t ready_at = 0;       // the event that has marked the key, or 0
   };
-  using Queues = std::map<std::pair<Bytes, kv::KeyType>, Queue>;
+  using Queues = std::map<QueueName, Queue>;
   struct Subscription {
     Queues::iterator queue;
     Bytes login;

@@ -12,10 +12,13 @@ namespace {
 constexpr std::size_t kMaxObjectBytes = 128;
 
 // A request that is no command needs the permission of commands that can do the same. The answers
-// are replicated, so these lists must not grow with the table of commands.
+// are replicated, so these lists grow only with a feature.
 struct Precedent {
   std::string_view name;
   Categories categories;
+  std::optional<Feature> since = {};
+
+  bool counts_under(Rules rules) const { return !since || rules.has(*since); }
 };
 
 namespace precedent {
@@ -32,6 +35,8 @@ constexpr auto kWaits = std::to_array<Precedent>({
     {"bzmpop", {kWrite, kSortedSet, kSlow, kBlocking}},
     {"bzpopmax", {kWrite, kSortedSet, kFast, kBlocking}},
     {"bzpopmin", {kWrite, kSortedSet, kFast, kBlocking}},
+    {"xread", {kRead, kStream, kSlow, kBlocking}, Feature::kStreams},
+    {"xreadgroup", {kWrite, kStream, kSlow, kBlocking}, Feature::kStreams},
 });
 constexpr auto kReadsOfEachType = std::to_array<Precedent>({
     {"get", {kRead, kString, kFast}},
@@ -39,6 +44,7 @@ constexpr auto kReadsOfEachType = std::to_array<Precedent>({
     {"sscan", {kRead, kSet, kSlow}},
     {"lrange", {kRead, kList, kSlow}},
     {"zscan", {kRead, kSortedSet, kSlow}},
+    {"xrange", {kRead, kStream, kSlow}, Feature::kStreams},
 });
 constexpr auto kWritesOfEachType = std::to_array<Precedent>({
     {"set", {kWrite, kString, kSlow}},
@@ -46,6 +52,7 @@ constexpr auto kWritesOfEachType = std::to_array<Precedent>({
     {"sadd", {kWrite, kSet, kFast}},
     {"rpush", {kWrite, kList, kFast}},
     {"zadd", {kWrite, kSortedSet, kFast}},
+    {"xadd", {kWrite, kStream, kFast}, Feature::kStreams},
 });
 
 }  // namespace precedent
@@ -115,9 +122,11 @@ std::optional<Refusal> Permit::check(const CheckedCommand& checked) const {
   return refusal;
 }
 
-std::optional<Refusal> Permit::check_wait(BytesView key) const {
-  for (const auto& [name, categories] : precedent::kWaits) {
-    if (!check_command(name, categories)) return check_key(key, {.read = true});
+std::optional<Refusal> Permit::check_wait(BytesView key, Rules rules) const {
+  for (const Precedent& one : precedent::kWaits) {
+    if (one.counts_under(rules) && !check_command(one.name, one.categories)) {
+      return check_key(key, {.read = true});
+    }
   }
   return check_command(precedent::kWaits.front().name, precedent::kWaits.front().categories);
 }
@@ -167,17 +176,17 @@ bool Permit::may_use_channel(BytesView channel) const {
   return both([channel](const AccessRule& rule) { return allows_channel(rule, channel); });
 }
 
-bool Permit::may_read_everything() const {
-  const auto may_run = [this](const Precedent& one) {
-    return !check_command(one.name, one.categories);
+bool Permit::may_read_everything(Rules rules) const {
+  const auto may_run = [&](const Precedent& one) {
+    return !one.counts_under(rules) || !check_command(one.name, one.categories);
   };
   return std::ranges::all_of(precedent::kReadsOfEachType, may_run) &&
          !check_prefix("", {.read = true});
 }
 
-bool Permit::may_write_everything() const {
-  const auto may_run = [this](const Precedent& one) {
-    return !check_command(one.name, one.categories);
+bool Permit::may_write_everything(Rules rules) const {
+  const auto may_run = [&](const Precedent& one) {
+    return !one.counts_under(rules) || !check_command(one.name, one.categories);
   };
   return std::ranges::all_of(precedent::kWritesOfEachType, may_run) &&
          !check_prefix("", {.write = true});

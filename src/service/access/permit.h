@@ -32,7 +32,7 @@ class Permit {
   // Each of these includes check_login(). The command may be a gateway's own.
   std::optional<Refusal> check_login() const;
   std::optional<Refusal> check(const CheckedCommand& checked) const;
-  std::optional<Refusal> check_wait(BytesView key) const;
+  std::optional<Refusal> check_wait(BytesView key, Rules rules) const;
   std::optional<Refusal> check_watch(BytesView prefix) const;
   std::optional<Refusal> check_subscribe(BytesView channel) const;
   std::optional<Refusal> check_psubscribe(BytesView pattern) const;
@@ -40,8 +40,8 @@ class Permit {
 
   bool may_read(BytesView key) const;
   bool may_use_channel(BytesView channel) const;
-  bool may_read_everything() const;
-  bool may_write_everything() const;
+  bool may_read_everything(Rules rules) const;
+  bool may_write_everything(Rules rules) const;
 
   // The work of checking one key or channel, in the units of request_limits.h.
   std::uint64_t price_of_key(BytesView key) const;

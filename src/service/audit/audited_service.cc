@@ -267,7 +267,9 @@ void AuditedService::forget() {
 // The graph tells of all keys, and an adoption can change any.
 bool AuditedService::forbids(BytesView client, bool adopts, Response& response) const {
   const kv::Permit permit = store().permit_of_key(client);
-  if (permit.may_read_everything() && (!adopts || permit.may_write_everything())) return false;
+  if (permit.may_read_everything(rules_) && (!adopts || permit.may_write_everything(rules_))) {
+    return false;
+  }
   set_error(response, "NOPERM",
             std::string("the rule of this operator's key does not let it ") +
                 (adopts ? "read and write" : "read") + " all keys: see `steward acl list`");

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "common/probe.h"
 #include "common/split_mix.h"
 #include "service/commands/request_trace.h"
+#include "service/commands/set_options.h"
 #include "service/data/keyspace.h"
 #include "service/request/blocking.h"
 #include "service/request/reply.h"
@@ -91,11 +93,6 @@ bool CollectionCall::finish(Value& reply) {
   return !limit_;
 }
 
-// A command changes at most two keys, which may be the same.
-bool CollectionCall::is_repeated(const Change& change) const {
-  return &change != &changes_.front() && change.open == changes_.front().open;
-}
-
 // A write sweeps for as long as it has worked itself, so that stale names do not pile up. It pays
 // only for a large excess, which very long names with a common beginning can cause.
 void CollectionCall::sweep() {
@@ -111,7 +108,7 @@ bool CollectionCall::has_room() const {
   if (map_.memory().limit == 0 || only_removes()) return true;
   std::int64_t added = draft_.added_bytes();
   for (const Change& change : changes_) {
-    if (is_repeated(change)) continue;
+    if (change.is_repeated) continue;
     const Collection& now = change.open->collection;
     added -= static_cast<std::int64_t>(change.open->stored_bytes);
     if (!now.empty()) added += std::ssize(change.key) + std::ssize(now.head());
@@ -119,7 +116,8 @@ bool CollectionCall::has_room() const {
   if (added <= 0 || map_.has_room(static_cast<std::uint64_t>(added))) return true;
   const auto [used, limit] = map_.memory();
   const bool drains = spec_.moves() && rules().has(Feature::kDrainableStore);
-  const std::uint64_t reserve = drains ? kReserveForMoves : call_.memory_reserve;
+  const std::uint64_t reserve =
+      delivery_reserve_.value_or(drains ? kReserveForMoves : call_.memory_reserve);
   return used + static_cast<std::uint64_t>(added) - limit <= reserve;
 }
 
@@ -133,7 +131,7 @@ void CollectionCall::commit(Keyspace& map) const {
   for (const Change& change : changes_) {
     const Collection& now = change.open->collection;
     const auto old_nodes = change.open->is_replacement ? OldNodes::kDiscard : OldNodes::kKeep;
-    if (!now.empty() && !is_repeated(change)) {
+    if (!now.empty() && !change.is_repeated) {
       map.put_collection(change.key, now.type(), now.head(), old_nodes);
       if (change.open->is_replacement) map.set_deadline(change.key, std::nullopt);
     }
@@ -144,6 +142,8 @@ void CollectionCall::commit(Keyspace& map) const {
       map.grant_reserve(kReserveForWorkers);
     }
   }
+  if (delivery_reserve_) map.grant_reserve(kReserveForWorkers);
+  if (wakes_readers_) map.wake_readers(changes_.front().key);
   if (only_removes() && rules().has(Feature::kUnchargedRebuilds)) shrink_to(map, used_before);
 }
 
@@ -161,13 +161,24 @@ bool CollectionCall::goes_on() const {
          reply_bytes_ <= call_.reply_budget;
 }
 
-// A write may split or merge a node, and a new score changes three places of its sorted set.
+UnixMs CollectionCall::now() const { return time_of(map_, call_); }
+
+// A new score changes three places of its sorted set.
 void CollectionCall::allow_descent(const Collection& collection, std::size_t bytes) {
+  allow_paths(collection.type() == KeyType::kSortedSet ? 3 : 1, collection.levels(), bytes);
+}
+
+// A pending entry has two places beside its entry, and an append may trim the other end.
+void CollectionCall::allow_descent(const SortedMap& of_stream, std::size_t bytes) {
+  allow_paths(3, of_stream.levels(), bytes);
+}
+
+// A write may split or merge a node.
+void CollectionCall::allow_paths(std::uint64_t paths, std::uint64_t levels, std::size_t bytes) {
   const bool writes = spec_.writes();
   const std::uint64_t per_node =
       Draft::kPricePerRead + 2 * Draft::kPricePerStep + (writes ? Draft::kPricePerWrite : 0);
-  const std::uint64_t paths = collection.type() == KeyType::kSortedSet ? 3 : 1;
-  const std::uint64_t nodes = paths * (collection.levels() - 1) + (writes ? 3 : 1);
+  const std::uint64_t nodes = paths * (levels - 1) + (writes ? 3 : 1);
   draft_.allow(nodes * per_node + kAllowedPerByte * bytes);
 }
 
@@ -264,7 +275,8 @@ void CollectionCall::changed(int position, std::string_view event) {
   const BytesView key = text(position);
   // Redis only tells of the deletion if an empty result replaces a key.
   if (replacement_ && replacement_->collection.empty()) event = {};
-  changes_.push_back({key, replacement_ ? &*replacement_ : &keys_.at(key), event});
+  OpenKey& open = replacement_ ? *replacement_ : keys_.at(key);
+  changes_.push_back({key, &open, event, std::exchange(open.has_changed, true)});
 }
 
 void CollectionCall::changed() {

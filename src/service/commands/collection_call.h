@@ -28,6 +28,8 @@ class CollectionCall {
   const CommandSpec& spec() const { return spec_; }
   const Command& command() const { return call_.command; }
   Rules rules() const { return call_.setting.rules; }
+  bool is_in_script() const { return call_.is_in_script; }
+  UnixMs now() const;
 
   void fail(std::string_view error);
   void fail(Limit limit);
@@ -36,6 +38,7 @@ class CollectionCall {
   // Work in proportion to the arguments is cheap, and is done even on a spent budget. This allows
   // the next descent into the collection, and storing so many bytes.
   void allow_descent(const Collection& collection, std::size_t bytes);
+  void allow_descent(const SortedMap& of_stream, std::size_t bytes = 0);
   // Returns the argument at this position, and allows a descent for it.
   BytesView member_of(const Collection& collection, int position);
   // All servers draw the same numbers, and so does a replay of the history.
@@ -66,10 +69,16 @@ class CollectionCall {
   void changed();  // This is for the first key, with the event of the row.
   // Likewise, but it earns no reserve beyond maxmemory, because producers trim collections too.
   void trimmed();
+  // The command hands entries to a consumer, so it may exceed maxmemory by this reserve. Within a
+  // transaction or a script, it has that of workers instead.
+  void deliver(std::uint64_t reserve) { delivery_reserve_ = reserve; }
+  // Those who wait for the stream that the command changes should look again.
+  void wake_readers() { wakes_readers_ = true; }
   void remove_range(Collection& sorted_set, Ranks ranks);
 
   // --- Parts of long replies are made here, so that they are counted.
 
+  std::size_t reply_bytes() const { return reply_bytes_; }
   void set_bulk(Value& part, BytesView text);
   void set_score(Value& part, double score);
   void set_value_of(Value& part, const Member& member);  // In a sorted set, that is its score.
@@ -80,18 +89,22 @@ class CollectionCall {
     std::size_t stored_bytes = 0;  // of its name and value, or 0 if it is missing
     bool is_replacement = false;
     std::uint64_t stored_members = collection.size();
+    bool has_changed = false;
   };
   struct Change {
     BytesView key;
     OpenKey* open = nullptr;
     std::string_view event;
+    bool is_repeated = false;  // An earlier change is of the same key.
   };
 
   CollectionCall(const Keyspace& map, const Call& call);
   bool finish(Value& reply);
-  bool is_repeated(const Change& change) const;
+  void allow_paths(std::uint64_t paths, std::uint64_t levels, std::size_t bytes);
   void sweep();
-  bool only_removes() const { return !spec_.flags.has(Flag::kDenyOom) && !spec_.moves(); }
+  bool only_removes() const {
+    return !spec_.flags.has(Flag::kDenyOom) && !spec_.moves() && !delivery_reserve_;
+  }
   bool has_room() const;
   void commit(Keyspace& map) const;
 
@@ -105,6 +118,8 @@ class CollectionCall {
   std::vector<Change> changes_;
   std::uint64_t erasing_work_ = 0;  // as in RequestTrace
   bool is_trim_ = false;
+  std::optional<std::uint64_t> delivery_reserve_;
+  bool wakes_readers_ = false;
   std::string error_;
   std::optional<Limit> limit_;
   std::size_t reply_bytes_ = 0;  // a lower bound

@@ -15,6 +15,7 @@ using CommandGroup = std::span<const CommandSpec>;
 
 CommandGroup algebra_commands();
 CommandGroup expiry_commands();
+CommandGroup group_commands();
 CommandGroup key_commands();
 CommandGroup list_commands();
 CommandGroup member_commands();
@@ -22,6 +23,9 @@ CommandGroup message_commands();
 CommandGroup pop_commands();
 CommandGroup script_commands();
 CommandGroup sorted_set_commands();
+CommandGroup stream_commands();
+CommandGroup stream_info_commands();
+CommandGroup stream_read_commands();
 CommandGroup string_commands();
 
 }  // namespace steward::kv

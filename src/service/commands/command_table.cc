@@ -14,9 +14,11 @@ namespace steward::kv {
 std::span<const CommandSpec> commands() {
   static const std::vector<CommandSpec> rows = [] {
     std::vector<CommandSpec> all;
-    for (const auto group : {algebra_commands(), expiry_commands(), key_commands(), list_commands(),
-                             member_commands(), message_commands(), pop_commands(),
-                             script_commands(), sorted_set_commands(), string_commands()}) {
+    for (const auto group :
+         {algebra_commands(), expiry_commands(), group_commands(), key_commands(), list_commands(),
+          member_commands(), message_commands(), pop_commands(), script_commands(),
+          sorted_set_commands(), stream_commands(), stream_info_commands(), stream_read_commands(),
+          string_commands()}) {
       all.insert(all.end(), group.begin(), group.end());
     }
     std::ranges::sort(all, {}, [](const CommandSpec& spec) {

@@ -161,7 +161,9 @@ std::uint64_t estimated_bytes(KeyType type, const Member& member, std::uint64_t 
   constexpr std::uint64_t kBesideElement = 2;
   constexpr std::uint64_t kBesideName = 8;
   constexpr std::uint64_t kBesideScoredName = 27;
-  if (type == KeyType::kList) return kBesideElement + member.value_length();
+  if (type == KeyType::kList || type == KeyType::kStream) {
+    return kBesideElement + member.key_length() + member.value_length();
+  }
   if (type == KeyType::kSortedSet) return kBesideScoredName + 2 * name_bytes;
   return kBesideName + name_bytes + member.value_length();
 }
@@ -188,11 +190,13 @@ void run_collection_usage(CollectionCall& call, Value& reply) {
   const Collection& collection = call.open(2, call.type_of(2).value());
   const std::uint64_t size = collection.size();
   const std::uint64_t wanted = std::min(size, parse_samples(call.command(), reply));
+  const bool has_names =
+      collection.type() != KeyType::kList && collection.type() != KeyType::kStream;
   std::uint64_t taken = 0;
   std::uint64_t bytes = 0;
   for (std::uint64_t read = 0; taken < wanted && read < kMostNameBytes && call.goes_on(); ++taken) {
     const Member member = collection.at((2 * taken + 1) * size / (2 * wanted));
-    const std::uint64_t name_bytes = collection.type() == KeyType::kList ? 0 : member.name().size();
+    const std::uint64_t name_bytes = has_names ? member.name().size() : 0;
     read += name_bytes;
     bytes += estimated_bytes(collection.type(), member, name_bytes);
   }
@@ -463,7 +467,6 @@ constexpr Subject kOnWholeStore = kOnServer + Category::kKeyspace + Category::kD
 // COMMAND shows both keys of COPY and RENAME as one range.
 constexpr Use kCopiesFrom{Effect::kReads, {.read = true}, kReadsAndUpdates.shown};
 constexpr Use kCopiesTo{Effect::kUpdates, {.write = true}, kReadsAndUpdates.shown};
-constexpr Keys kKeyAfterSubcommand{Target::kKeys, 2, 2, 1, 0, kInspects, kInspects};
 
 // clang-format off
 constexpr CommandSpec kKeyCommands[] = {
@@ -490,7 +493,7 @@ constexpr CommandSpec kKeyCommands[] = {
    {"1.0.0", "O(N) in the number of keys", "Returns every key that matches a pattern"},
    {.refine = refine_keys}},
   {"memory", -3, run_memory, Feature::kInspectionCommands, kOnServer, {kReadOnly},
-   kKeyAfterSubcommand, kShortReply, Work::kMetered, kNoEvent,
+   key_after_subcommand(kInspects), kShortReply, Work::kMetered, kNoEvent,
    {"4.0.0", "O(M log N) for M samples", "Estimates how many bytes a key and its value take"},
    {.subcommands = "usage"}},
   {"randomkey", 1, run_randomkey, Feature::kInspectionCommands, kOnKeys, {kReadOnly},

@@ -51,7 +51,7 @@ std::optional<Reply> refuse_in_script(const CheckedCommand& checked) {
   if (checked.problem() == CheckedCommand::Problem::kArity) {
     return error("ERR Wrong number of args calling Redis command from script");
   }
-  if (checked.spec().flags.has(Flag::kNoScript)) {
+  if (checked.spec().flags.has(Flag::kNoScript) || !checked.spec().stands_for.empty()) {
     return error("ERR This Redis command is not allowed from script");
   }
   return checked.is_valid() ? std::nullopt : std::optional(ended_by_limit(checked.error()));
@@ -63,6 +63,7 @@ Values* elements_of(Value& value) {
   if (value.has_map()) return value.mutable_map();
   if (value.has_set()) return value.mutable_set();
   if (value.has_pairs()) return value.mutable_pairs();
+  if (value.has_listed_map()) return value.mutable_listed_map();
   return value.has_array() ? value.mutable_array() : nullptr;
 }
 

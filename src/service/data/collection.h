@@ -1,6 +1,6 @@
-// A hash, set, list or sorted set as entries of one tree (docs/protocols/collections.md#layout).
-// Its *head* is the value of its key, and holds the root. A missing key
-// is an empty collection. Not thread-safe.
+// A hash, set, list, sorted set or stream as entries of one tree
+// (docs/protocols/collections.md#layout). Its *head* is the value of its key, and holds the root. A
+// missing key is an empty collection. Not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 
 #include "service/data/head.h"
 #include "service/data/ordered_tree.h"
+#include "service/data/sorted_map.h"
 #include "service/request/key_hash.h"
 #include "service/request/key_type.h"
 
@@ -21,6 +22,7 @@ class Member {
 
   BytesView name() const;  // a field, a member, or an element of a list
   BytesView value() const { return draft_->whole(cell_.value); }
+  std::uint64_t key_length() const { return cell_.key.length; }
   std::uint64_t value_length() const { return cell_.value.length; }
   bool has_value(BytesView text) const { return value_length() == text.size() && value() == text; }
   double score() const;          // It is 1 in a set.
@@ -52,7 +54,11 @@ class Collection {
   void erase(Ranks ranks);
   void copy_from(const Collection& other);  // This collection is empty before.
 
-  // --- for all but lists
+  // --- for streams, whose members are all that stream.h and consumer_group.h store
+
+  SortedMap cells() { return {tree_, draft_}; }
+
+  // --- for hashes, sets and sorted sets
 
   std::optional<Member> find(BytesView name) const;
   bool erase(BytesView name);

@@ -171,7 +171,9 @@ void Keyspace::put_collection(BytesView key, KeyType type, BytesView head, OldNo
 
 // The head stays as a string, which the caller replaces or erases.
 void Keyspace::drop_collection(BytesView key, OldNodes old_nodes) {
-  if (stored_type(key) == KeyType::kString) return;
+  const KeyType type = stored_type(key);
+  if (type == KeyType::kString) return;
+  if (type == KeyType::kStream) wake_readers(key);
   const RecordKey place = place_of(key);
   if (old_nodes == OldNodes::kDiscard) {
     std::vector<RecordNumber> below;
@@ -203,6 +205,8 @@ void Keyspace::set_deadline(BytesView key, std::optional<UnixMs> deadline) {
   if (!deadline && !has_deadlines()) return;
   trees_->deadlines.set(place_of(key), deadline);
   note_write(deadline ? Write::kSetDeadline : Write::kDropDeadline, key);
+  // A reader may have missed the stream because the old deadline had passed by its own clock.
+  if (observer_ != nullptr && stored_type(key) == KeyType::kStream) wake_readers(key);
 }
 
 // It is no write: the key has been missing since it expired.

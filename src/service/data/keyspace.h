@@ -27,6 +27,7 @@ enum class Write : std::uint8_t {
   kSetDeadline,
   kDropDeadline,
   kClear,
+  kForReaders,  // A read that waits for this stream may have another result now.
 };
 
 // A Keyspace tells its observer of each change, so that no command can make one unnoticed.
@@ -92,6 +93,7 @@ class Keyspace {
   void announce(BytesView key, KeyType type, std::string_view event) const {
     if (observer_ != nullptr) observer_->on_event(key, type, event);
   }
+  void wake_readers(BytesView stream) const { tell(Write::kForReaders, stream); }
   const NodeStore& nodes() const { return trees_->nodes; }
   NodeStore& nodes() { return trees_->nodes; }
 

@@ -41,7 +41,8 @@ Registered refuse_all(const Registration& registration, std::string_view error) 
 
 std::optional<std::string> why_forbidden(const Topic& topic, const Broker::Caller& caller) {
   if (const auto error = check_topic(topic)) return std::string(*error);
-  const auto refusal = check_permission(caller.rules.permit(caller.client, topic.login()), topic);
+  const auto refusal =
+      check_permission(caller.rules.permit(caller.client, topic.login()), topic, caller.version);
   if (!refusal) return std::nullopt;
   ++caller.refusals;
   return error_of(*refusal);
@@ -51,7 +52,8 @@ bool begins_watch(const Registration& registration, const Broker::Caller& caller
   return std::ranges::any_of(registration.changes(), [&caller](const Subscription& one) {
     const Topic& topic = one.topic();
     return topic.kind() == Topic::PREFIX && !check_topic(topic) &&
-           !check_permission(caller.rules.permit(caller.client, topic.login()), topic);
+           !check_permission(caller.rules.permit(caller.client, topic.login()), topic,
+                             caller.version);
   });
 }
 
@@ -223,12 +225,12 @@ void Broker::renew(Slot slot) {
   followers_.set_head(slot, head);
 }
 
-void Broker::revoke_forbidden(const RuleTable& rules) {
+void Broker::revoke_forbidden(const RuleTable& rules, Rules version) {
   std::vector<std::pair<Slot, Subscription>> forbidden;
   for (const auto& [slot, entry] : followers_.all()) {
     for (const auto& [id, one] : entry.subscriptions) {
       const Permit permit = rules.permit(entry.head.client(), one.topic().login());
-      if (!one.is_revoked() && check_permission(permit, one.topic()))
+      if (!one.is_revoked() && check_permission(permit, one.topic(), version))
         forbidden.emplace_back(slot, one);
     }
   }

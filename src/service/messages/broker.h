@@ -34,7 +34,7 @@ class Broker {
   Registered enroll(const Registration& registration, const Caller& caller, UnixMs now);
   LogPage read(const LogRange& range, const Caller& caller) const;
   // Call it when the rules have changed.
-  void revoke_forbidden(const RuleTable& rules);
+  void revoke_forbidden(const RuleTable& rules, Rules version);
 
   bool has_followers() const { return !followers_.all().empty(); }
   const TopicIndex& topics() const { return followers_.index(); }

@@ -31,6 +31,7 @@ void Publisher::commit() {
 
 void Publisher::on_write(Write write, BytesView key, BytesView value) {
   if (write == Write::kPutCollection) wake_waiters(key, value);
+  if (write == Write::kForReaders) wake_waiters(key, type_name(KeyType::kStream));
   if (events_.bits == 0 && !broker_.topics().has_prefixes()) return;
   switch (write) {
     case Write::kBeforeStore:
@@ -54,20 +55,29 @@ void Publisher::on_write(Write write, BytesView key, BytesView value) {
     case Write::kDropDeadline:
       if (event_.kind == Event::Kind::kPersist) notify('g', "persist", key);
       return;
+    case Write::kForReaders:
+      return;
     case Write::kClear:
       if (broker_.topics().has_prefixes()) add(Message::FLUSHED, {});
   }
 }
 
-// The class of a type's events is the first letter of its name.
+// The class of a type's events is the first letter of its name, unless sets have that one.
 void Publisher::on_event(BytesView key, KeyType type, std::string_view event) {
-  notify(type_name(type).front(), event, key);
+  notify(type == KeyType::kStream ? 't' : type_name(type).front(), event, key);
 }
 
 void Publisher::wake_waiters(BytesView key, BytesView new_type) {
   const bool can_pop =
       new_type == type_name(KeyType::kList) || new_type == type_name(KeyType::kSortedSet);
-  if (!can_pop || !broker_.topics().is_awaited(key)) return;
+  const bool is_stream = new_type == type_name(KeyType::kStream);
+  if ((!can_pop && !is_stream) || !broker_.topics().is_awaited(key)) return;
+  // One message is enough for a pipeline that appends many entries.
+  const Message& last = messages_.empty() ? Message::default_instance() : messages_.back();
+  if (is_stream && last.kind() == Message::READY && last.name() == key &&
+      last.value() == new_type) {
+    return;
+  }
   probe<"awaited key becomes ready">();
   add(Message::READY, key).set_value(Bytes(new_type));
 }

@@ -41,8 +41,9 @@ inline std::optional<std::string_view> check_topic(const Topic& topic) {
   return std::nullopt;
 }
 
-inline std::optional<Refusal> check_permission(const Permit& permit, const Topic& topic) {
-  if (topic.kind() == Topic::KEY) return permit.check_wait(topic.name());
+inline std::optional<Refusal> check_permission(const Permit& permit, const Topic& topic,
+                                               Rules version) {
+  if (topic.kind() == Topic::KEY) return permit.check_wait(topic.name(), version);
   if (topic.kind() == Topic::PREFIX) return permit.check_watch(topic.name());
   if (topic.kind() == Topic::PATTERN) return permit.check_psubscribe(topic.name());
   return permit.check_subscribe(topic.name());

@@ -5,6 +5,7 @@
 #include "service/request/checked_command.h"
 #include "service/request/reply.h"
 #include "service/request/scores.h"
+#include "service/request/stream_read.h"
 #include "service/request/words.h"
 
 namespace steward::kv {
@@ -28,7 +29,14 @@ int position_after_keys(const CommandSpec& spec, const Command& command) {
 
 }  // namespace
 
+bool waits(const CommandSpec& spec, const Command& command) {
+  if (!spec.blocks() || spec.type != KeyType::kStream) return spec.blocks();
+  const StreamRead read = StreamRead::parse(spec, command);
+  return read.error.empty() && read.timeout_ms;
+}
+
 Result<std::uint64_t> timeout_of(const CommandSpec& spec, const Command& command) {
+  if (spec.type == KeyType::kStream) return StreamRead::parse(spec, command).timeout_ms.value();
   const int position = spec.keys.count_at != 0 ? 1 : command.args_size() - 1;
   const auto seconds = parse_score(command.args(position));
   if (!seconds) return bad_input("ERR timeout is not a float or out of range");

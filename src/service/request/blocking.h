@@ -1,4 +1,4 @@
-// What servers and gateways both need to know of a blocking pop.
+// What servers and gateways both need to know of a blocking pop, or a blocking read of streams.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +10,11 @@
 
 namespace steward::kv {
 
-// In milliseconds, of which 0 means no limit. `spec` blocks, and accepts the command. The message
-// of an error is the reply.
+// `spec` accepts the command. A read of streams waits only if it is valid and has the option BLOCK.
+bool waits(const CommandSpec& spec, const Command& command);
+
+// In milliseconds, of which 0 means no limit. The command waits. The message of an error is the
+// reply.
 Result<std::uint64_t> timeout_of(const CommandSpec& spec, const Command& command);
 
 // The following functions have the same conditions.

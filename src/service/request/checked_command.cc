@@ -1,6 +1,7 @@
 #include "service/request/checked_command.h"
 
 #include "service/request/reply.h"
+#include "service/request/stream_read.h"
 #include "service/request/words.h"
 #include "wire/limits.h"
 
@@ -23,6 +24,10 @@ std::string unknown_command_error(const Command& command) {
 
 std::string arity_error(const CommandSpec& spec) {
   return "wrong number of arguments for '" + std::string(spec.name) + "' command";
+}
+
+std::string unsupported_subcommand_error(const Command& command) {
+  return "unknown subcommand '" + quotable(command.args(1), 64) + "': Steward does not support it";
 }
 
 CheckedCommand CheckedCommand::check(const CommandSpec* spec, const Command& command, Rules rules) {
@@ -49,7 +54,14 @@ CheckedCommand::CheckedCommand(const CommandSpec& spec, const Command& command, 
             .is_newer = spec.feature.has_value(),
             .affects_all_keys = spec.is_on(Target::kAllKeys) && spec.writes()} {
   STEWARD_CHECK(spec.accepts(command.args_size()));
-  if (spec.keys.count_at != 0) counted_keys_ = declared_keys(command, spec.keys.count_at);
+  if (spec.keys.count_at != 0) {
+    first_movable_key_ = spec.keys.count_at + 1;
+    movable_keys_ = declared_keys(command, spec.keys.count_at);
+  } else if (spec.keys.streams_from != 0) {
+    const StreamRead read = StreamRead::parse(spec, command);
+    first_movable_key_ = read.first_key;
+    movable_keys_ = read.keys;
+  }
   if (spec.refine != nullptr) spec.refine(command, rules, form_);
 }
 

@@ -18,6 +18,8 @@ int declared_keys(const Command& command, int position);
 // Redis' texts, without "ERR ". The first quotes up to 128 bytes of the arguments.
 std::string unknown_command_error(const Command& command);
 std::string arity_error(const CommandSpec& spec);
+// Redis may have this subcommand, so the text differs from its own.
+std::string unsupported_subcommand_error(const Command& command);
 
 // It points to the command, which has to stay as and where it is.
 class CheckedCommand {
@@ -52,8 +54,9 @@ class CheckedCommand {
     for (int i = keys.first; i > 0 && i <= last; i += keys.step) {
       visit(command_->args(i), i == keys.first ? form_.of_first_key : keys.of_others);
     }
-    for (int i = 1; i <= counted_keys_; ++i)
-      visit(command_->args(keys.count_at + i), keys.of_others);
+    for (int i = 0; i < movable_keys_; ++i) {
+      visit(command_->args(first_movable_key_ + i), keys.of_others);
+    }
   }
 
  private:
@@ -63,7 +66,8 @@ class CheckedCommand {
   const Command* command_;
   const CommandSpec* spec_;
   Problem problem_ = Problem::kNone;
-  int counted_keys_ = 0;
+  int first_movable_key_ = 0;
+  int movable_keys_ = 0;
   Form form_;
 };
 

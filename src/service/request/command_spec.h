@@ -130,6 +130,9 @@ struct Keys {
   Use of_others = {};
   Members members = Members::kUnnamed;
   Effect on_members = Effect::kReads;
+  // If it is not 0, the keys follow the option STREAMS (stream_read.h), which COMMAND tells clients
+  // to look for from this position on.
+  int streams_from = 0;
 };
 
 struct ReplySize {
@@ -229,7 +232,7 @@ struct CommandSpec : Extras {
         work(its_work.fact),
         event(its_event.fact),
         help(its_help) {
-    if (keys.count_at != 0) flags.add(Flag::kMovableKeys);
+    if (keys.count_at != 0 || keys.streams_from != 0) flags.add(Flag::kMovableKeys);
     if (flags.has(Flag::kWrite)) categories.add(Category::kWrite);
     if (flags.has(Flag::kReadOnly)) categories.add(Category::kRead);
     if (flags.has(Flag::kBlocking)) categories.add(Category::kBlocking);
@@ -243,7 +246,7 @@ struct CommandSpec : Extras {
   bool writes() const {
     return flags.has(Flag::kWrite) || std::holds_alternative<WriteHandler>(handler);
   }
-  // A gateway then waits while the reply is a null or a null array.
+  // A gateway may then wait while the reply is a null or a null array (blocking.h).
   bool blocks() const { return flags.has(Flag::kBlocking); }
 
   bool is_on(Target target) const { return keys.target == target; }
@@ -258,7 +261,9 @@ struct CommandSpec : Extras {
     return is_on_collections() && writes() && keys.of_others.effect == Effect::kReads;
   }
   // It takes a member from its first key, and adds it to the second.
-  bool moves() const { return is_on_collections() && keys.last == 2 && !stores(); }
+  bool moves() const {
+    return is_on_collections() && keys.first == 1 && keys.last == 2 && !stores();
+  }
 
   bool is_metered() const { return work == Work::kMetered || is_on_collections(); }
   bool searches_keys() const {

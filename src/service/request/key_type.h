@@ -8,11 +8,11 @@
 
 namespace steward::kv {
 
-enum class KeyType : std::uint8_t { kString, kHash, kSet, kList, kSortedSet };
+enum class KeyType : std::uint8_t { kString, kHash, kSet, kList, kSortedSet, kStream };
 
 // As TYPE replies.
 constexpr std::string_view type_name(KeyType type) {
-  constexpr std::array<std::string_view, 5> kNames = {"string", "hash", "set", "list", "zset"};
+  constexpr std::array kNames = {"string", "hash", "set", "list", "zset", "stream"};
   return kNames.at(static_cast<std::size_t>(type));
 }
 

@@ -19,6 +19,7 @@ inline constexpr Subject kOnHashes{"hash", Category::kHash, KeyType::kHash};
 inline constexpr Subject kOnSets{"set", Category::kSet, KeyType::kSet};
 inline constexpr Subject kOnLists{"list", Category::kList, KeyType::kList};
 inline constexpr Subject kOnSortedSets{"sorted-set", Category::kSortedSet, KeyType::kSortedSet};
+inline constexpr Subject kOnStreams{"stream", Category::kStream, KeyType::kStream};
 inline constexpr Subject kOnMessages{"pubsub", Category::kPubSub};
 inline constexpr Subject kOnScripts{"scripting", Category::kScripting};
 inline constexpr Subject kOnTransactions{"transactions", Category::kTransaction};
@@ -56,6 +57,10 @@ constexpr Keys key_and_sources(Use use) { return {Target::kKeys, 1, -1, 1, 0, us
 constexpr Keys key_and_counted_sources(Use use) { return {Target::kKeys, 1, 1, 1, 2, use, kReads}; }
 constexpr Keys keys_counted_at(int position, Use use, Target target = Target::kKeys) {
   return {target, 0, 0, 0, position, use, use};
+}
+constexpr Keys key_after_subcommand(Use use) { return {Target::kKeys, 2, 2, 1, 0, use, use}; }
+constexpr Keys keys_after_streams(int from, Use use) {
+  return {.target = Target::kKeys, .of_first = use, .of_others = use, .streams_from = from};
 }
 constexpr Keys members(Use of_key, Members which, Effect effect) {
   return {Target::kKeys, 1, 1, 1, 0, of_key, of_key, which, effect};

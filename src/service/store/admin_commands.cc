@@ -89,7 +89,7 @@ void AdminCommands::edit_rules(const Bytes& encoded, StoreParts& parts) {
       return fail("ERR " + status.error().message);
     }
     change_ = in_words(order, caller_.version);
-    parts.broker->revoke_forbidden(parts.access);
+    parts.broker->revoke_forbidden(parts.access, caller_.version);
   } else if (!caller_.is_operator && caller_.has_spent_budget) {
     return response_.set_stop(STOP_BUDGET_SPENT);
   }

@@ -69,11 +69,11 @@ TEST(CheckedCommand, RequestsThatAreNoCommandsNeedTheCategoriesOfTheirPrecedents
       }
       const Permit permit(&rule, nullptr);
       const bool may_run = allows_command(rule, spec.name, spec.categories);
-      EXPECT_EQ(!permit.check_wait("a"), may_run && spec.blocks()) << spec.name;
-      EXPECT_EQ(permit.may_read_everything(),
-                may_run || !has_word("get hscan sscan lrange zscan", spec.name));
-      EXPECT_EQ(permit.may_write_everything(),
-                may_run || !has_word("set hset sadd rpush zadd", spec.name));
+      EXPECT_EQ(!permit.check_wait("a", Rules::newest()), may_run && spec.blocks()) << spec.name;
+      EXPECT_EQ(permit.may_read_everything(Rules::newest()),
+                may_run || !has_word("get hscan sscan lrange zscan xrange", spec.name));
+      EXPECT_EQ(permit.may_write_everything(Rules::newest()),
+                may_run || !has_word("set hset sadd rpush zadd xadd", spec.name));
     }
   }
 }

@@ -161,7 +161,7 @@ TEST_F(Collections, AWaiterHearsOnlyWhenItsKeyComesIntoBeing) {
 TEST_F(Collections, ARuleForStringsGrantsNeitherSnapshotsNorWaiting) {
   set_rule(true, "gateway", "-@all ~* +@string");
   EXPECT_FALSE(store_.may_read_everything("gateway"));
-  EXPECT_FALSE(store_.permit_of_key("gateway").may_write_everything());
+  EXPECT_FALSE(store_.permit_of_key("gateway").may_write_everything(Rules::newest()));
   TestFollower waiter;
   const Follower::Handle handle = waiter.subscribe(Topic::KEY, "q");
   waiter.run(store_);

@@ -73,7 +73,7 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
   std::uint64_t signal(wire::Signal which) const override;
   void name_clients(const ClientNames& names) override { names_ = names; }
   bool may_read_everything(BytesView client) const override {
-    return permit_of_key(client).may_read_everything();
+    return permit_of_key(client).may_read_everything(rules_);
   }
   std::uint64_t refusals() const override { return refusals_; }
 

@@ -46,6 +46,7 @@ std::string text_of(const Value& value) {
     case Value::kReal:
     case Value::kNullArray:
     case Value::kPairs:
+    case Value::kListedMap:
     case Value::KIND_NOT_SET:
       break;
   }
@@ -320,7 +321,7 @@ TEST(CommandTable, RowsAreConsistent) {
     EXPECT_FALSE(spec.help.summary.empty() || spec.group.empty() || spec.help.complexity.empty());
   }
   EXPECT_EQ(find_command("GeT"), find_command("get"));
-  EXPECT_EQ(find_command("xadd"), nullptr);
+  EXPECT_EQ(find_command("pfadd"), nullptr);
 }
 
 // Clients see this order in the reply to COMMAND.

@@ -22,6 +22,7 @@ bool is_about_collections(const kv::Request& request) {
   // A gateway looks before it pops.
   const Bytes& name = request.commands(0).args(0);
   if (name == "exists" || name == "llen" || name == "zcard") return false;
+  if (name.starts_with("XREAD") || name == "XGROUP") return true;
   const Bytes& word = request.commands(0).args(1);
   return word.starts_with('#') || word == kBulkScript;
 }
@@ -41,7 +42,8 @@ FlatReply flatten(const kv::Value& reply) {
     return {reply.simple() + reply.bulk() + reply.real()};
   }
   std::vector<FlatReply> parts;
-  for (const kv::Values* list : {&reply.array(), &reply.set(), &reply.pairs()}) {
+  for (const kv::Values* list :
+       {&reply.array(), &reply.set(), &reply.pairs(), &reply.listed_map()}) {
     for (const kv::Value& one : list->values()) parts.push_back(flatten(one));
   }
   for (int i = 1; i < reply.map().values_size(); i += 2) {
@@ -111,7 +113,8 @@ void CollectionCheck::follow_job(const kv::Request& request, const kv::Value& re
 }
 
 CollectionCheck::Step CollectionCheck::step_of(const kv::Command& command) const {
-  Step step{CommandWords(command.args().begin(), command.args().end()), command.args(0) == "EVAL"};
+  Step step{with_key_first({command.args().begin(), command.args().end()}),
+            command.args(0) == "EVAL"};
   if (step.is_script) step.command = command_of_bulk_script(step.command);
   // These are a gateway's returns. All jobs differ, so NX makes no difference.
   if (command.args(0) == "lpush") step.command[0] = "LPUSH";
@@ -133,7 +136,9 @@ void CollectionCheck::check(Step& step, const kv::Value& reply) {
       command[0] == "DEL" || command[0].ends_with("PUSH") || !members_named_by(command).empty();
   const bool has_effect = exists(command[1]) && (!reply.has_integer() || reply.integer() > 0);
   step.has_written = may_write(command[0]) && !reply.has_error() && (is_blind || has_effect);
+  const std::uint64_t changes = changes_of_stream(command[1]);
   const FlatReply expected = perform(command, told);
+  if (command[0].starts_with('X')) step.has_written = changes_of_stream(command[1]) != changes;
   if (told == expected) return;
   violation(abridged(command) + " returns " + (reply.has_error() ? reply.error() : abridged(told)) +
             " and not " + abridged(expected));
@@ -147,8 +152,8 @@ FlatReply CollectionCheck::perform(const CommandWords& command, const FlatReply&
   }
   if (exists(key) && keys_.at(key).type != type_needed_by(name)) return {"WRONGTYPE"};
   if (name.ends_with("LMOVE")) return move_element(key, command[2]);
-  FlatReply reply = keys_[key].perform(command, told);
-  if (keys_.at(key).entries.empty()) keys_.erase(key);
+  FlatReply reply = keys_[key].perform(command, told, request_time_);
+  if (!keys_.at(key).exists()) keys_.erase(key);
   return reply;
 }
 
@@ -175,6 +180,15 @@ std::shared_ptr<const CollectionCheck::Query> CollectionCheck::begin_query(Comma
   queries_.push_back(query);
   answer_queries();
   return query;
+}
+
+bool CollectionCheck::has_news_for(const CommandWords& read_of_stream) const {
+  const CommandWords read = with_key_first(read_of_stream);
+  return exists(read[1]) && keys_.at(read[1]).stream.has_news_for(read);
+}
+
+std::uint64_t CollectionCheck::changes_of_stream(const Bytes& key) const {
+  return exists(key) ? keys_.at(key).stream.changes() : 0;
 }
 
 void CollectionCheck::answer_queries() {

@@ -55,6 +55,7 @@ class CollectionCheck {
   JobLedger& jobs() { return jobs_; }
   const JobLedger& jobs() const { return jobs_; }
   bool exists(const Bytes& key) const { return keys_.contains(key); }
+  bool has_news_for(const CommandWords& read_of_stream) const;
   std::size_t empty_pops(const Bytes& key) const {
     return empty_pops_.contains(key) ? empty_pops_.at(key) : 0;
   }
@@ -67,6 +68,7 @@ class CollectionCheck {
   FlatReply perform(const CommandWords& command, const FlatReply& told = {});
   FlatReply perform_on_key(const CommandWords& command);
   FlatReply move_element(const Bytes& from, const Bytes& to);
+  std::uint64_t changes_of_stream(const Bytes& key) const;
   void answer_queries();
 
   std::function<void(std::string)> violation_;

@@ -123,7 +123,8 @@ char type_needed_by(BytesView name) {
 
 bool may_write(BytesView name) {
   const BytesView reads =
-      " HGET HGETALL HLEN SISMEMBER SCARD SMEMBERS LLEN LRANGE ZSCORE ZRANK ZCARD ZRANGE ";
+      " HGET HGETALL HLEN SISMEMBER SCARD SMEMBERS LLEN LRANGE ZSCORE ZRANK ZCARD ZRANGE "
+      "XLEN XPENDING XRANGE XREAD XTAILS ";
   return reads.find(" " + Bytes(name) + " ") == BytesView::npos;
 }
 
@@ -139,10 +140,11 @@ std::vector<Bytes> members_named_by(const CommandWords& command) {
   return members;
 }
 
-FlatReply NaiveCollection::perform(const CommandWords& command, const FlatReply& told) {
+FlatReply NaiveCollection::perform(const CommandWords& command, const FlatReply& told, UnixMs now) {
   const Bytes& name = command[0];
   const auto has = [&name](BytesView part) { return name.find(part) != Bytes::npos; };
   type = type_needed_by(name);
+  if (type == 'X') return stream.perform(command, now);
   if (has("LEN") || has("CARD")) return as_reply(entries.size());
   if (name == "HGETALL" || name == "SMEMBERS") return as_reply(entries.begin(), entries.end());
   if (has("RANGE") || name == "LTRIM") return on_range_of_ranks(entries, command);

@@ -4,17 +4,9 @@
 
 #include "common/probe.h"
 #include "gateway/session.h"
-#include "service/exchange/request_timing.h"
 #include "sim/workloads/collection_commands.h"
 
 namespace steward::sim {
-namespace {
-
-// A gateway may pause for a second before it repeats a registration, and may take another to notice
-// that an earlier waiter has gone. A move may also pause until agreed time has passed a deadline.
-constexpr Duration kLongestOversleep = 2500ms + kv::RequestTiming::kPatience;
-
-}  // namespace
 
 void QueueWorker::on_beat() {
   if (unanswered().empty()) {
@@ -49,12 +41,9 @@ void QueueWorker::pop() {
 }
 
 void QueueWorker::check_sleep(const Bytes& queue) {
-  if (!socket().is_drained() || !process().has_passed_on(site_.check.log_end()) ||
-      process().awaits_cluster()) {
-    return;
-  }
+  if (!socket().is_drained() || !site_.is_settled_at(process())) return;
   overslept_ += kBeat;
-  if (overslept_ <= kLongestOversleep) return;
+  if (overslept_ <= CollectionSite::kLongestOversleep) return;
   complain("is not woken, although " + queue + " has elements");
   disconnect();
 }

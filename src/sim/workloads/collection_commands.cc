@@ -55,6 +55,27 @@ constexpr std::array kCollectionWrites = {"HSET h member member",
                                           "PEXPIRE k many",
                                           "RENAME k other",
                                           "COPY k other REPLACE"};
+constexpr std::array kStreamReads = {"XLEN x", "XLEN k", "XRANGE x id + COUNT few",
+                                     "XPENDING x group"};
+constexpr std::array kStreamWrites = {"XADD x 1-* member member",
+                                      "XADD x 1-* member member few member",
+                                      "XADD x 1-* few few",
+                                      "XADD x MAXLEN few 1-* member few",
+                                      "XADD #events MAXLEN 60 * from writer",
+                                      "XTRIM x MAXLEN few",
+                                      "XDEL x id",
+                                      "XGROUP CREATE x group 0 MKSTREAM",
+                                      "XGROUP CREATE x group id MKSTREAM",
+                                      "XGROUP DESTROY x group",
+                                      "XGROUP DELCONSUMER x group consumer",
+                                      "XREADGROUP GROUP group consumer COUNT few STREAMS x >",
+                                      "XREADGROUP GROUP group consumer COUNT 2 STREAMS x >",
+                                      "XREADGROUP GROUP group consumer COUNT few STREAMS x 0",
+                                      "XACK x group id id",
+                                      "XAUTOCLAIM x group consumer many 0 COUNT few",
+                                      "XAUTOCLAIM #events all consumer many 0 COUNT few"};
+constexpr std::array kWritesOfWholeStreams = {"DEL x", "PEXPIRE x many", "RENAME x other",
+                                              "COPY x other REPLACE", "SADD x member"};
 constexpr std::array kBulkWrites = {"h HSET", "h HDEL", "s SADD",  "s SREM",
                                     "z ZADD", "z ZREM", "l RPUSH", "l LPUSH"};
 constexpr std::array kBlockingPops = {"BLPOP #queue 0", "BLMOVE #queue #l0 LEFT RIGHT 0",
@@ -72,6 +93,9 @@ Bytes draw_argument(Random& random, const Bytes& word) {
   if (word == "member") {
     return member_numbered(random.below(random.below(2) == 0 ? kPopularMembers : kMemberNumbers));
   }
+  if (word == "id") return "1-" + std::to_string(random.below(8));
+  if (word == "group") return random.below(4) == 0 ? "g1" : "g0";
+  if (word == "consumer") return member_numbered(random.below(3));
   if (word == "few") return std::to_string(1 + random.below(12));
   if (word == "many") return std::to_string(1 + random.below(kMemberNumbers));
   if (word == "rank") return std::to_string(static_cast<int>(random.below(160)) - 80);
@@ -123,6 +147,13 @@ CommandWords draw_collection_write(Random& random) {
   return bulk_script(words[0], words[1], first, first + random.below(kMemberNumbers), 1);
 }
 
+CommandWords draw_stream_read(Random& random) { return draw_one_of(random, kStreamReads); }
+
+CommandWords draw_stream_write(Random& random) {
+  return random.below(20) == 0 ? draw_one_of(random, kWritesOfWholeStreams)
+                               : draw_one_of(random, kStreamWrites);
+}
+
 std::vector<CommandWords> draw_enqueuing(Random& random, std::uint64_t job) {
   const Bytes name = "job" + std::to_string(job);
   const std::uint64_t choice = random.below(6);
@@ -154,7 +185,8 @@ std::vector<CommandWords> draw_burst_of_garbage(Random& random) {
 
 std::vector<CommandWords> deletions_of_collections() {
   std::vector<CommandWords> commands;
-  std::istringstream keys("#h0 #h1 #s0 #s1 #l0 #l1 #z0 #z1 #new #queue #ranked #burst");
+  std::istringstream keys(
+      "#h0 #h1 #s0 #s1 #l0 #l1 #z0 #z1 #x0 #x1 #new #queue #ranked #burst #events");
   for (Bytes key; keys >> key;) commands.push_back({"DEL", key});
   return commands;
 }

@@ -22,6 +22,10 @@ CommandWords command_of_bulk_script(const CommandWords& eval);
 
 CommandWords draw_collection_read(Random& random);
 CommandWords draw_collection_write(Random& random);
+CommandWords draw_stream_read(Random& random);
+CommandWords draw_stream_write(Random& random);
+// Consumers wait for this stream.
+inline constexpr const char* kEvents = "#events";
 using Transactions = std::vector<std::vector<CommandWords>>;
 // These fill a sorted set, and remove a range that is long enough to leave stale names.
 Transactions draw_late_cleanup(Random& random);

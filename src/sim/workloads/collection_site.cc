@@ -3,8 +3,13 @@
 #include <utility>
 
 #include "service/exchange/exchange.h"
+#include "sim/gateways/gateway_process.h"
 
 namespace steward::sim {
+
+bool CollectionSite::is_settled_at(GatewayProcess& gateway) const {
+  return gateway.has_passed_on(check.log_end()) && !gateway.awaits_cluster();
+}
 
 // Requests name no earlier reads, so the graph has only the dependencies that servers find. They
 // are tracked after any change of the configuration, because it may have started a graph.

@@ -5,12 +5,20 @@
 #include <optional>
 #include <vector>
 
+#include "service/exchange/request_timing.h"
 #include "sim/checks/collection_check.h"
 #include "sim/workloads/site_clients.h"
 
 namespace steward::sim {
 
+class GatewayProcess;
+
 struct CollectionSite {
+  // A gateway may pause for a second before it repeats a registration, and may take another to
+  // notice that an earlier waiter has gone. A move may also pause until agreed time has passed a
+  // deadline.
+  static constexpr Duration kLongestOversleep = 2500ms + kv::RequestTiming::kPatience;
+
   const Environment& env;
   SiteClients& clients;
   CollectionCheck& check;
@@ -18,6 +26,9 @@ struct CollectionSite {
   bool is_active() const {
     return clients.are_asking() && env.checker.rules().has(Feature::kCollections);
   }
+  bool has_streams() const { return env.checker.rules().has(Feature::kStreams); }
+  // Whether the gateway has heard of all changes, and awaits nothing else.
+  bool is_settled_at(GatewayProcess& gateway) const;
 
   enum class Form { kPipeline, kTransaction, kQuery };
   // It gets the first reply, or nullopt if the outcome is unknown.

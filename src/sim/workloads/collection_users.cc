@@ -20,7 +20,7 @@ CollectionUsers::CollectionUsers(const Environment& environment, Random random, 
   env_.checker.compare_with(check_);
 }
 
-// Each gateway has two workers, so that they queue for a key.
+// Each gateway has two workers and two consumers, so that they queue for a key.
 void CollectionUsers::add(GatewayProcess& gateway) {
   const CollectionSite site{env_, gateway.clients(), check_};
   pause(writers_.emplace_back(Writer{site}));
@@ -28,6 +28,8 @@ void CollectionUsers::add(GatewayProcess& gateway) {
   for (int left = 2; left > 0; --left) {
     workers_.emplace_back(gateway, "worker " + std::to_string(workers_.size()), random_.fork(),
                           site, [this] { return are_writers_quiet(); });
+    consumers_.emplace_back(gateway, "consumer " + std::to_string(consumers_.size()),
+                            random_.fork(), site, [this] { return are_writers_quiet(); });
   }
   crews_.emplace_back(gateway, "crew" + std::to_string(crews_.size()), random_.fork(), site);
 }
@@ -38,6 +40,7 @@ bool CollectionUsers::are_writers_quiet() const {
 
 bool CollectionUsers::are_done() const {
   return are_writers_quiet() && std::ranges::none_of(workers_, &QueueWorker::is_connected) &&
+         std::ranges::none_of(consumers_, &StreamConsumer::is_connected) &&
          std::ranges::all_of(crews_, &WorkerCrew::is_idle);
 }
 
@@ -93,13 +96,19 @@ void CollectionUsers::update(Writer& writer) {
     commands.push_back(writes && random_.below(5) != 0 ? draw_collection_write(random_)
                                                        : draw_collection_read(random_));
   }
+  for (std::uint64_t left = writer.site.has_streams() ? random_.below(5) : 0; left > 0; --left) {
+    commands.push_back(writes && random_.below(5) != 0 ? draw_stream_write(random_)
+                                                       : draw_stream_read(random_));
+  }
   using Form = CollectionSite::Form;
   writer.site.send(commands, random_.below(3) == 0 ? Form::kTransaction : Form::kPipeline,
                    [this, &writer](const auto& /*reply*/) { pause(writer); });
 }
 
 void CollectionUsers::query(Writer& writer) {
-  const auto asked = check_.begin_query(draw_collection_read(random_));
+  const bool is_of_stream = writer.site.has_streams() && random_.below(4) == 0;
+  const auto asked =
+      check_.begin_query(is_of_stream ? draw_stream_read(random_) : draw_collection_read(random_));
   const auto answered = [this, &writer, asked](const std::optional<kv::Value>& reply) {
     pause(writer);
     // A query that was ordered can be put off like an update, and is then checked as one.

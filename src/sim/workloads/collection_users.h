@@ -1,5 +1,5 @@
-// The workload of collections: a writer, two workers and a crew at each site, with the model that
-// judges them. All but the crews share a few keys. It does not move.
+// The workload of collections: a writer, two workers, two consumers of a stream and a crew at each
+// site, with the model that judges them. All but the crews share a few keys. It does not move.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "sim/gateways/queue_worker.h"
+#include "sim/gateways/stream_consumer.h"
 #include "sim/gateways/worker_crew.h"
 #include "sim/workloads/collection_commands.h"
 
@@ -51,6 +52,7 @@ class CollectionUsers {
   std::uint64_t jobs_ = 0;
   std::deque<Writer> writers_;
   std::deque<QueueWorker> workers_;
+  std::deque<StreamConsumer> consumers_;
   std::deque<WorkerCrew> crews_;
 };
 

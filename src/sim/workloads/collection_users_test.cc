@@ -44,7 +44,9 @@ TEST(CollectionUsers, ReachTheRarePathsAcrossARestartOfAllServers) {
   for (const char* name :
        {"node of a collection split", "nodes of a collection merged",
         "long text stored outside its node", "garbage outlasts a batch", "writer of a member noted",
-        "collection expires", "waiting consumer is woken", "range of a sorted set dropped"}) {
+        "collection expires", "waiting consumer is woken", "range of a sorted set dropped",
+        "stream trimmed", "pending entry passes to another consumer",
+        "waiting reader of a stream is woken", "waiting consumer of a group is woken"}) {
     EXPECT_GT(probes.at(name), 0U) << name;
   }
 }
