@@ -2,11 +2,13 @@
 // The same bytes also serve as a manifest and as an address.
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "cli/import/append_only_files.h"
 #include "cli/import/file_walk.h"
 #include "cli/import/piece_cutter.h"
 #include "cli/import/redis_address.h"
+#include "cli/import/stream_part.h"
 #include "fuzz/input.h"
 
 using namespace steward;
@@ -20,12 +22,22 @@ Bytes transcript_of(BytesView file, std::size_t at_once) {
   };
   Bytes transcript = has_writes(read) ? "writes" : "";
   std::uint64_t rank = 0;
+  std::int64_t entries = 0;
   const auto visit = [&](const Piece& piece) {
     STEWARD_CHECK(piece.rank == rank && piece.members() > 0 && piece.members() <= kMembersPerPiece);
     STEWARD_CHECK(piece.words.size() % cli::words_per_member(piece.key.type) == 0);
     rank += piece.members();
-    STEWARD_CHECK(piece.is_last == (piece.key.is_string() || rank == piece.key.size));
-    if (piece.is_last) rank = 0;
+    if (piece.key.is_stream()) {  // Its size counts only the parts that are entries.
+      entries += std::ranges::count_if(
+          piece.words, [](const Bytes& word) { return StreamPart::decode(word).is_entry(); });
+      STEWARD_CHECK(!piece.is_last || std::cmp_equal(entries, piece.key.size));
+    } else {
+      STEWARD_CHECK(piece.is_last == (piece.key.is_string() || rank == piece.key.size));
+    }
+    if (piece.is_last) {
+      rank = 0;
+      entries = 0;
+    }
     append_framed(transcript, piece.key.name);
     append_u64(transcript, piece.key.deadline);
     for (const Bytes& word : piece.words) append_framed(transcript, word);
