@@ -27,7 +27,8 @@ constexpr std::string_view kFurtherRedisCommands =
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget "
     "armset arnext arop arring arscan arseek arset hotkeys increx trimslots vadd vcard vdim vemb "
     "vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xcfgset xidmprecord "
-    "xnack";
+    "xnack "
+    "xgroup|help xinfo|help";
 
 // Redis 8 has the category @array. The rest is of the modules that its packages include, whose
 // commands are like "json.get".
