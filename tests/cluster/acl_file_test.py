@@ -241,7 +241,8 @@ class BesideRedis(FileCase):
                  **dict.fromkeys(("blpop", "brpop", "bzpopmin", "bzpopmax"), "1 .001"),
                  **dict.fromkeys(("eval", "evalsha", "eval_ro", "evalsha_ro"), "return 1 1")}
     CHANGE_CONNECTION = ("multi", "select", "subscribe", "psubscribe")
-    STRICTER_HERE = ("flushall", "flushdb", "pubsub help")
+    # A claim returns entries, so Steward asks for the right to read its key.
+    STRICTER_HERE = ("flushall", "flushdb", "pubsub help", "xclaim 1 1 1 1 1", "xautoclaim 1 1 1 1 1")
     # Redis has to allow all these equivalents of a command that it lacks.
     OWN = {"getany 1": ("mget 1",), "delifeq 1 1": ("get 1", "del 1")}
 
