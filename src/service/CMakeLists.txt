@@ -11,7 +11,7 @@ steward_library(service
     commands/pop_commands.cc commands/script_commands.cc commands/script_store.cc
     commands/set_options.cc commands/sorted_set_commands.cc commands/string_commands.cc
     commands/group_commands.cc commands/stream_call.cc commands/stream_commands.cc
-    commands/stream_info_commands.cc commands/stream_read_commands.cc
+    commands/stream_info_commands.cc commands/stream_read_commands.cc commands/search_commands.cc
     data/collection.cc data/deadlines.cc data/draft.cc data/keyspace.cc data/legacy/paged_map.cc
     data/node_store.cc data/ordered_tree.cc data/tree_node.cc data/consumer_group.cc data/stream.cc
     exchange/exchange.cc exchange/follower.cc exchange/keys_in_pieces.cc exchange/load.cc

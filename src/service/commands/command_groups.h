@@ -22,6 +22,7 @@ CommandGroup member_commands();
 CommandGroup message_commands();
 CommandGroup pop_commands();
 CommandGroup script_commands();
+CommandGroup search_commands();
 CommandGroup sorted_set_commands();
 CommandGroup stream_commands();
 CommandGroup stream_info_commands();
