@@ -67,10 +67,14 @@ void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at,
   series_->agreed = agreed;
   if (asked_at >= series_->unconfirmed_at) {
     series_->confirmed_ms = std::exchange(series_->unconfirmed_ms, std::max(distance, waited_ms));
-    series_->unconfirmed_at = now;
+    series_->confirmed_at = std::exchange(series_->unconfirmed_at, now);
   }
   // The writes that one outage has delayed were all asked for before the first was answered.
-  if (asked_at < series_->first || now - series_->first < kPatience) return;
+  if (asked_at < std::max(series_->first, series_->confirmed_at)) return;
+  if (now - series_->first < kPatience) return;
+  // Just after a stall, agreed time is as far behind as the stall was long, and confirms nothing.
+  const bool follows_stall = outage_ended_at_ && now - *outage_ended_at_ < kPatience;
+  if (follows_stall && agreed < window.stamp && now - asked_at < kLongestBatch) return;
   if (is_refused) probe<"lasting refusals widen the margin">();
   if (!is_refused) probe<"slow answers widen the margin">();
   widen_for(std::min(distance, series_->confirmed_ms), now);
@@ -79,6 +83,9 @@ void WindowChoice::on_answer(const wire::WriteWindow& window, Duration asked_at,
 // Refusals would send everything through the queue twice, so it does not wait for any. The queue
 // may still be growing, so the margin is four times the wait.
 void WindowChoice::follow_queue(Duration asked_at, Duration now) {
+  if (now - std::max(asked_at, answered_at_.value_or(asked_at)) >= kLongestBatch) {
+    outage_ended_at_ = now;
+  }
   if (!answered_at_ || now - *answered_at_ >= kLongestGapOfQueue) {
     const bool is_outage = !answered_at_ || now - *answered_at_ >= kLongestBatch ||
                            answers_since_ - asked_at >= kLongestBatch;
@@ -88,11 +95,12 @@ void WindowChoice::follow_queue(Duration asked_at, Duration now) {
   answered_at_ = now;
   const bool has_queued = now - std::max(asked_at, answers_since_) >= kLongestGapOfQueue &&
                           answers_since_ - asked_at < kLongestGapOfQueue;
-  // On a thin link, one batch can take longer than such a gap.
-  const bool was_passed_over = gap_began_ && *gap_began_ - asked_at >= kLongestGapOfQueue;
+  // On a thin link, one batch can take longer than such a gap. An outage is no part of the wait.
+  const Duration waits_since = std::max(asked_at, outage_ended_at_.value_or(asked_at));
+  const bool was_passed_over = gap_began_ && *gap_began_ - waits_since >= kLongestGapOfQueue;
   if (!has_queued && !was_passed_over) return;
   probe<"queue of writes widens the margin">();
-  widen_for(static_cast<std::uint64_t>(2 * (now - asked_at) / 1ms), now);
+  widen_for(static_cast<std::uint64_t>(2 * (now - waits_since) / 1ms), now);
 }
 
 void WindowChoice::widen_for(std::uint64_t distance_ms, Duration now) {

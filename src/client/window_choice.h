@@ -37,6 +37,7 @@ class WindowChoice {
     UnixMs agreed = 0;  // at the last
     // One write may have met an outage, so a delay counts only if a later write confirms it.
     std::uint64_t confirmed_ms = 0;
+    Duration confirmed_at{0};  // The answer with that delay arrived then.
     std::uint64_t unconfirmed_ms = 0;
     Duration unconfirmed_at{0};
   };
@@ -51,8 +52,9 @@ class WindowChoice {
   Duration period_began_{0};
   std::optional<Series> series_;
   std::optional<Duration> answered_at_;
-  Duration answers_since_{0};          // They have come without a long gap since then.
-  std::optional<Duration> gap_began_;  // This is the last answer before those.
+  Duration answers_since_{0};                // They have come without a long gap since then.
+  std::optional<Duration> gap_began_;        // This is the last answer before those.
+  std::optional<Duration> outage_ended_at_;  // A write had waited long without any answer then.
   std::uint64_t widened_ms_ = 0;
   Duration needed_at_{0};  // A write last needed a good part of the widened margin then.
 };

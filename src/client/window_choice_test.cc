@@ -118,6 +118,32 @@ TEST_F(WindowChoiceTest, AnOutageAfterARefusalWidensTheMarginOnlyForThatRefusal)
   EXPECT_EQ(window().margin_ms, 8000U);
 }
 
+TEST_F(WindowChoiceTest, AWriteFromBeforeAnOutageThatANewOnePassesWidensNothing) {
+  const wire::WriteWindow old = window();
+  EXPECT_FALSE(write(600s));
+  EXPECT_TRUE(write(2s));
+  now_ += 100ms;
+  choice_.on_answer(old, 0s, true_time(), now_);
+  EXPECT_EQ(window().margin_ms, 3000U);
+}
+
+TEST_F(WindowChoiceTest, AStallDoesNotConfirmItself) {
+  EXPECT_FALSE(write(4s));
+  stuck_at_ = true_time() + 1000;
+  EXPECT_TRUE(write(600s));
+  EXPECT_FALSE(write(100ms));
+  EXPECT_EQ(window().margin_ms, 3000U);
+}
+
+TEST_F(WindowChoiceTest, AStragglerIsNotConfirmedByALaterAnswer) {
+  EXPECT_FALSE(write(4s));
+  const wire::WriteWindow of_straggler = window();
+  EXPECT_FALSE(write(600s));
+  EXPECT_FALSE(write(9s));
+  choice_.on_answer(of_straggler, 4s, true_time(), now_);
+  EXPECT_EQ(window().margin_ms, 18'000U);
+}
+
 TEST_F(WindowChoiceTest, LargeWritesThatKeepTheirOwnMarginWidenNothing) {
   for (int i = 0; i < 3; ++i) {
     const wire::WriteWindow large = choice_.window_for(now_, 15s);
