@@ -102,7 +102,9 @@ void StartWait::on_answer(ServerId from, const wire::StartAnswer& answer) {
   if (is_near && answer.waits() && (integrated_ || answer.executed() == 0)) return;
   wire::StartAnswer& kept = answers_.try_emplace(from, answer).first->second;
   // A crash can take back what the sender had reached, and nobody may be able to supply it.
-  if (integrated_ && (answer.executed() < kept.executed() || answer.view() < kept.view())) {
+  // An answer that shows a loss keeps its position, before which this server's data is outdated.
+  if (integrated_ && !contradicts(kept) &&
+      (answer.executed() < kept.executed() || answer.view() < kept.view())) {
     probe<"later answer lowers the position of a start">();
     kept.set_executed(std::min(kept.executed(), answer.executed()));
     kept.set_view(std::min(kept.view(), answer.view()));
