@@ -81,15 +81,17 @@ class Imports(ImportCase):
                 for copy in self.target, back:
                     self.assertTrue(described(source, key) == described(copy, key), (origin, key))
 
-    def test_what_a_stream_loses_on_the_way_is_named(self):
+    def test_a_stream_that_cannot_be_copied_whole_is_refused(self):
         source = self.start_redis()
         self.run_all(source, ("XADD", "s", 1, "f", "v"), ("XADD", "s", 2, "f", "v"),
                      ("XGROUP", "CREATE", "s", "g", 0),
                      ("XREADGROUP", "GROUP", "g", "ann", "STREAMS", "s", ">"), ("XDEL", "s", 1))
         repeat(source, 9000, "'XGROUP'", "'CREATECONSUMER'", "'s'", "'g'", "string.rep('c', 1000) .. i")
-        self.assertIn("leaves out 1 pending IDs", self.steward("import", source.address))
-        self.assertIn("too many consumers", self.steward("backup", "--out", "backup.resp"))
-        self.steward("import", "backup.resp")
+        self.assertIn("has pending IDs", self.steward("import", source.address, code=BAD_INPUT))
+        self.assertEqual(self.target.command("EXISTS", "s"), 0)
+        self.assertIn("cannot verify", self.steward("import", source.address, "--allow-incomplete"))
+        self.assertIn("too many groups or consumers",
+                      self.steward("backup", "--out", "backup.resp", code=BAD_INPUT))
         self.assertEqual(self.target.command("XPENDING", "s", "g"), [1, b"2-0", b"2-0", [[b"ann", b"1"]]])
 
     def test_a_stream_that_loses_a_group_meanwhile_replaces_nothing(self):

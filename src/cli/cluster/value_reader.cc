@@ -5,7 +5,6 @@
 
 #include "cli/client/presentable.h"
 #include "cli/cluster/type_commands.h"
-#include "process/output.h"
 #include "service/request/reply.h"
 #include "service/request/shown_key.h"
 #include "wire/limits.h"
@@ -61,16 +60,10 @@ Result<ValuePage> ValueReader::take(const kv::Response& response, int first) {
   const bool lacks_deadline = first + 1 == response.values_size();
   const bool is_too_large =
       lacks_deadline || reply.error() == kv::kReplyTooLarge || reply.error() == kv::kTooManyMembers;
-  if (is_too_large && stream_ && stream_->skip_consumers()) {
-    process::remark(
-        "a group of the stream {} has too many consumers to list, so the backup omits those "
-        "without pending entries\n",
-        kv::shown_key(key_));
-    return ValuePage{Kind::kMore};
-  }
-  if (is_too_large && stream_ && count_ == 1) {
+  if (is_too_large && stream_ && stream_->lists_names()) {
     return bad_input("the stream " + kv::shown_key(key_) +
-                     " has too many groups to list: destroy unused ones, or use --snapshot");
+                     " has too many groups or consumers to list: remove unused ones, or use "
+                     "--snapshot");
   }
   if (is_too_large && count_ > 1) {
     count_ = (count_ + 3) / 4;

@@ -133,12 +133,13 @@ std::string describe_flaw(const std::string& name, const OpenFile& file, BackupS
 class FileSource final : public Source {
  public:
   FileSource(std::string path, std::string name, OpenFile base, Database database,
-             BackupState state)
+             BackupState state, Doubts doubts)
       : path_(std::move(path)),
         name_(std::move(name)),
         base_(std::move(base)),
         database_(database),
-        state_(state) {}
+        state_(state),
+        doubts_(std::move(doubts)) {}
 
   Status walk(const Walk& walk, Findings& findings) override {
     return walk_file({name_, base_.read, database_, now(), state_}, walk, findings);
@@ -151,7 +152,8 @@ class FileSource final : public Source {
     return source_has_changed(name_ + " was written or replaced");
   }
 
-  bool is_verified() const override { return state_ == BackupState::kIntact; }
+  Doubts& doubts() override { return doubts_; }
+  bool is_verified() const override { return state_ == BackupState::kIntact && doubts_.is_empty(); }
   UnixMs now() const override { return wall_clock(); }
 
  private:
@@ -160,6 +162,7 @@ class FileSource final : public Source {
   const OpenFile base_;
   const Database database_;
   const BackupState state_;
+  Doubts doubts_;
 };
 
 }  // namespace
@@ -173,18 +176,18 @@ Result<std::unique_ptr<Source>> open_file_source(const std::string& path, Databa
   const bool is_empty_rewrite = file.size() == 0 && name.ends_with(".aof");
   const auto state = is_empty_rewrite ? Result(BackupState::kUnmarked) : examine_backup(name, file);
   if (!state) return state.error();
+  Doubts doubts(allows_incomplete);
   if (*state == BackupState::kUnmarked) {
     process::remark(
         "warning: {} has no end mark or checksum, as it is an append-only file or a backup of "
         "release 0.5 or earlier. The import cannot notice if it was cut between two commands\n",
         name);
   } else if (*state != BackupState::kIntact) {
-    const Status accepted = Doubts(allows_incomplete)
-                                .raise(bad_input(describe_flaw(name, file, *state)),
-                                       "Use an intact copy of the backup");
+    const Status accepted = doubts.raise(bad_input(describe_flaw(name, file, *state)),
+                                         "Use an intact copy of the backup");
     if (!accepted) return accepted.error();
   }
-  return {std::make_unique<FileSource>(path, name, file, database, *state)};
+  return {std::make_unique<FileSource>(path, name, file, database, *state, doubts)};
 }
 
 Status verify_backup_file(const std::string& path) {

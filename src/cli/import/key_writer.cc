@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "cli/import/stream_part.h"
-#include "process/output.h"
 
 namespace steward::cli::importing {
 namespace {
@@ -32,13 +31,15 @@ void add_commands_of(Piece& piece, const Bytes& name, Commands& commands) {
 }
 
 // Only an XCLAIM has an array as its reply, which is empty if the entry has left its stream.
-void warn_of_lost_claims(const kv::Response& response) {
-  const auto lost = std::ranges::count_if(response.values(), [](const kv::Value& reply) {
+Status check_claims(const kv::Response& response, Doubts& doubts) {
+  const auto is_lost = [](const kv::Value& reply) {
     return reply.has_array() && reply.array().values().empty();
-  });
-  if (lost == 0) return;
-  process::remark("the import leaves out {} pending IDs whose entries were deleted or trimmed\n",
-                  lost);
+  };
+  if (std::ranges::none_of(response.values(), is_lost)) return {};
+  return doubts.raise(
+      bad_input("a stream has pending IDs whose entries were deleted or trimmed, and no command "
+                "can create those"),
+      "Remove them at the source with XAUTOCLAIM or XACK");
 }
 
 }  // namespace
@@ -111,7 +112,7 @@ Status KeyWriter::await_building(std::size_t most) {
     if (!response) return response.error();
     auto renames = renames_for(batch, *response);
     if (!renames) return renames.error();
-    warn_of_lost_claims(*response);
+    if (Status kept = check_claims(*response, source_.doubts()); !kept) return kept;
     // A batch without collections queues up too, so that no bookmark stays behind for long.
     renaming_.push_back(
         {batch.bookmark,

@@ -36,7 +36,7 @@ inline constexpr Batching kFrugalBatching{256, 8 << 10, 0};
 class KeyWriter {
  public:
   // All three outlive it.
-  KeyWriter(const Source& source, Target& target, Fence& fence, Batching batching)
+  KeyWriter(Source& source, Target& target, Fence& fence, Batching batching)
       : source_(source), target_(target), fence_(fence), batching_(batching) {}
 
   // `bookmark` is the last one before the piece's key.
@@ -73,7 +73,7 @@ class KeyWriter {
   Status await_renaming(std::size_t most);
   Result<Commands> renames_for(const Batch& batch, const kv::Response& response) const;
 
-  const Source& source_;
+  Source& source_;
   Target& target_;
   Fence& fence_;
   const Batching batching_;

@@ -66,6 +66,7 @@ class RedisSource final : public Source {
     return watch_.check_writes();
   }
 
+  Doubts& doubts() override { return watch_.doubts(); }
   bool is_verified() const override { return watch_.is_verified(); }
   UnixMs now() const override { return wall_clock() + lead_ + kClockMarginMs; }
 

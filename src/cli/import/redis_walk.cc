@@ -222,8 +222,7 @@ class RedisWalk {
         measured.reply.worst == kUnknownBytes
             ? fmt::format(
                   "its size is unknown (MEMORY USAGE is refused, or the key is a stream or has "
-                  "over {} "
-                  "members): run `CONFIG SET maxmemory-policy noeviction` there",
+                  "over {} members): run `CONFIG SET maxmemory-policy noeviction` there",
                   kMeasuredMembers)
             : fmt::format("too little of its maxmemory is free for a reply of up to {} KiB: {}",
                           measured.reply.worst >> 10, kRemedyForEviction);

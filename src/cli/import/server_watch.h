@@ -22,6 +22,7 @@ class ServerWatch {
   Result<bool> check_writes();
 
   const ServerFacts& latest() const { return latest_; }
+  Doubts& doubts() { return doubts_; }
   bool is_verified() const { return doubts_.is_empty(); }
 
  private:

@@ -90,6 +90,7 @@ class Source {
   // Fails if the source shows a write since it was opened or last asked. It returns false if the
   // source's count of writes was reset in that time, which may hide one.
   virtual Result<bool> check_unchanged() = 0;
+  virtual Doubts& doubts() = 0;
   // It is false after a warning that the source may lack keys or hide writes.
   virtual bool is_verified() const = 0;
   // No key with a later deadline has expired, by the source's clock or by this machine's.

@@ -60,12 +60,6 @@ std::optional<std::vector<Bytes>> StreamReader::take(const kv::Value& reply, std
   return makes_sense_ ? std::optional(std::exchange(parts_, {})) : std::nullopt;
 }
 
-bool StreamReader::skip_consumers() {
-  if (step_ != Step::kConsumers) return false;
-  take_consumers({});
-  return true;
-}
-
 kv::StreamId StreamReader::id_in(const kv::Value& value) {
   const auto id = kv::StreamId::parse(value.bulk());
   makes_sense_ &= id.has_value();

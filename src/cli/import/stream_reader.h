@@ -30,9 +30,8 @@ class StreamReader {
   // Takes the reply to that command, which is no error. It returns the encoded parts, or nullopt if
   // the reply makes no sense.
   std::optional<std::vector<Bytes>> take(const kv::Value& reply, std::size_t count);
-  // If the next command lists the consumers of a group, it is skipped and this returns true. Only
-  // those with pending entries are then copied.
-  bool skip_consumers();
+  // Whether the next command lists groups or consumers, which it cannot do in pages.
+  bool lists_names() const { return step_ == Step::kGroups || step_ == Step::kConsumers; }
 
  private:
   enum class Step : std::uint8_t { kGroups, kCounters, kEntries, kConsumers, kPending, kDone };

@@ -59,8 +59,12 @@ struct TextSource final : Source {
     return walk_file({"file", input_of(text), {}, time}, walk, findings);
   }
   Result<bool> check_unchanged() override { return resets-- <= 0; }
+  Doubts& doubts() override { return doubts_; }
   bool is_verified() const override { return true; }
   UnixMs now() const override { return time; }
+
+ private:
+  Doubts doubts_{false};
 };
 
 // It answers the newest request first, because a cluster promises no order.
