@@ -34,7 +34,7 @@ class Clients:
                          ["OK", "QUEUED", "QUEUED", "1", "2"])
         self.assertEqual(self.cli(1, "LPUSH", "cli:list", "job"), "1\n")
         self.assertEqual(self.cli(2, "BRPOP", "cli:list", "0"), "cli:list\njob\n")
-        self.assertIn("ERR unknown command 'XLEN'", self.cli(1, "XLEN", "stream"))
+        self.assertIn("ERR unknown command 'PFCOUNT'", self.cli(1, "PFCOUNT", "visitors"))
         lines = "".join(f"SET cli:mass:{i} {i}\r\n" for i in range(1000))
         self.assertIn("errors: 0, replies: 1000", self.cli(1, "--pipe", stdin=lines))
         found = self.cli(1, "--scan", "--pattern", "cli:mass:*").split()
