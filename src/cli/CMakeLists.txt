@@ -34,7 +34,8 @@ add_library(steward_verbs OBJECT
   acl/acl.cc acl/rule_report.cc acl/typed_rule.cc client/own_rule.cc graph/user_marks.cc
   cluster/command_file.cc cluster/key_copier.cc cluster/value_reader.cc cluster/notifications.cc
   cluster/lead.cc cluster/lead_target.cc
-  status/build_status.cc status/verdict.cc status/wide_links.cc)
+  status/build_status.cc status/verdict.cc status/wide_links.cc
+  history/corrections.cc history/history.cc history/history_client.cc history/history_text.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)

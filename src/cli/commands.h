@@ -29,6 +29,7 @@ void add_budget(process::Verb app, int& exit_code);
 void add_notifications(process::Verb app, int& exit_code);
 void add_scripts(process::Verb app, int& exit_code);
 void add_acl(process::Verb app, int& exit_code);
+void add_history(process::Verb app, int& exit_code);
 void add_backup(process::Verb app, int& exit_code);
 void add_restore(process::Verb app, int& exit_code);
 void add_import(process::Verb app, int& exit_code);

@@ -32,7 +32,7 @@ std::map<std::string, std::string> labels() {
       {"verify", "Check a data directory"},         {"sim", "Simulate a cluster"},
       {"measure", "Simulate its performance"},      {"graph", "Trace a compromise"},
       {"events", "Set keyspace notifications"},     {"budget", "Allow larger commands"},
-      {"import", "Load from Redis or a backup"},
+      {"import", "Load from Redis or a backup"},    {"history", "Keep and undo key changes"},
   };
 }
 
@@ -66,6 +66,7 @@ int main(int argc, char** argv) {
     steward::cli::add_scripts(program, exit_code);
     steward::cli::add_acl(program, exit_code);
     program.begin_group("to save and check its data");
+    steward::cli::add_history(program, exit_code);
     steward::cli::add_backup(program, exit_code);
     steward::cli::add_restore(program, exit_code);
     steward::cli::add_import(program, exit_code);

@@ -107,6 +107,7 @@ enum class Feature : std::uint8_t {
   kAwaitedResults,
   kNamedRepeats,
   kStreams,
+  kKeyHistory,
   kCount,
 };
 
@@ -277,6 +278,7 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
     {Feature::kNamedRepeats, 10,
      "A site's timers send only the names of late updates, and ask for no batches."},
     {Feature::kStreams, 10, "The key-value store has streams."},
+    {Feature::kKeyHistory, 10, "The key-value store keeps the history of chosen prefixes."},
 }};
 
 // New clusters begin with these rules, and servers serve clients under no others.

@@ -19,6 +19,8 @@ struct Unit {
 // Smallest first; the first has factor 1.
 constexpr std::array<Unit, 5> kDurationUnits{
     {{"us", 1}, {"ms", 1'000}, {"s", 1'000'000}, {"min", 60'000'000}, {"h", 3'600'000'000}}};
+constexpr std::array<Unit, 5> kRetentionUnits{
+    {{"ms", 1}, {"s", 1'000}, {"min", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}}};
 constexpr std::array<Unit, 4> kRateUnits{
     {{"bit/s", 1}, {"kbit/s", 1'000}, {"Mbit/s", 1'000'000}, {"Gbit/s", 1'000'000'000}}};
 constexpr std::array<Unit, 4> kSizeUnits{
@@ -69,6 +71,12 @@ std::optional<Duration> parse_duration(std::string_view text) {
 std::string format_duration(Duration value) {
   return format(static_cast<std::uint64_t>(value.count()), kDurationUnits);
 }
+
+std::optional<std::uint64_t> parse_retention(std::string_view text) {
+  return parse(text, kRetentionUnits);
+}
+
+std::string format_retention(std::uint64_t ms) { return format(ms, kRetentionUnits); }
 
 std::optional<std::uint64_t> parse_rate(std::string_view text) {
   if (text == kUnlimited) return 0;

@@ -16,6 +16,10 @@ namespace steward::config {
 std::optional<Duration> parse_duration(std::string_view text);
 std::string format_duration(Duration value);
 
+// How long something is kept, in milliseconds: ms, s, min, h, d.
+std::optional<std::uint64_t> parse_retention(std::string_view text);
+std::string format_retention(std::uint64_t ms);
+
 // bit/s, kbit/s, Mbit/s, Gbit/s (powers of 1000); "unlimited" is 0.
 std::optional<std::uint64_t> parse_rate(std::string_view text);
 std::string format_rate(std::uint64_t bits_per_s);

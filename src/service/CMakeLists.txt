@@ -12,10 +12,14 @@ steward_library(service
     commands/set_options.cc commands/sorted_set_commands.cc commands/string_commands.cc
     commands/group_commands.cc commands/stream_call.cc commands/stream_commands.cc
     commands/stream_info_commands.cc commands/stream_read_commands.cc commands/search_commands.cc
+    commands/history_commands.cc commands/recorded_write.cc commands/revisions.cc
     data/collection.cc data/deadlines.cc data/draft.cc data/keyspace.cc data/legacy/paged_map.cc
     data/node_store.cc data/ordered_tree.cc data/tree_node.cc data/consumer_group.cc data/stream.cc
+    data/history_store.cc
     exchange/exchange.cc exchange/follower.cc exchange/keys_in_pieces.cc exchange/load.cc
     exchange/provenance.cc exchange/request_timing.cc
+    history/change_recorder.cc history/history_edit.cc history/history_entry.cc
+    history/history_orders.cc history/history_upkeep.cc history/prefix_history.cc
     messages/broker.cc messages/follower_table.cc messages/keyspace_events.cc
     messages/message_log.cc messages/publisher.cc messages/topic_index.cc messages/wild_parts.cc
     request/blocking.cc request/checked_command.cc request/glob.cc request/key_hash.cc
@@ -28,7 +32,7 @@ steward_library(service
 # Its header takes long to compile.
 set_source_files_properties(request/long_float.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 steward_proto(steward_service audit/audit.proto request/kv.proto access/access.proto
-  messages/messages.proto)
+  messages/messages.proto request/history.proto)
 steward_test(service
   SOURCES
     audit/audited_service_test.cc audit/deadlines_and_scripts_test.cc audit/exposure_test.cc
@@ -54,6 +58,11 @@ steward_test(guarded_store
     store/checked_command_test.cc store/collection_call_test.cc store/store_parts_test.cc
     store/full_store_test.cc store/range_removal_test.cc store/work_factor_test.cc
     store/streams_test.cc
+  DEPS steward_service HEADERS wire JOINED)
+steward_test(key_history
+  SOURCES
+    history/history_access_test.cc history/history_lifetime_test.cc history/history_quota_test.cc
+    history/history_test.cc
   DEPS steward_service HEADERS wire JOINED)
 steward_test(titles SOURCES audit/titles_test.cc DEPS steward_service HEADERS wire CI LongTitles.*)
 steward_test(script_room SOURCES store/script_room_test.cc DEPS steward_service HEADERS wire

@@ -78,7 +78,8 @@ class BuiltInService {
   // The first time later than `after` at which something expires. What has expired counts until it
   // is removed.
   virtual std::optional<UnixMs> next_expiry(UnixMs /*after*/) const { return std::nullopt; }
-  // Whether deleted data is left for remove_expired() to free. has_deadlines() is then true too.
+  // Whether deleted data, or the upkeep of a history, is left for remove_expired().
+  // has_deadlines() is then true too.
   virtual bool has_garbage() const { return false; }
 
   // --- Access rules (docs/protocols/permissions.md)

@@ -22,6 +22,8 @@ steward_library(sim
     workloads/message_users.cc
     checks/collection_check.cc checks/naive_collection.cc checks/naive_members.cc
     checks/naive_stream.cc gateways/stream_consumer.cc
+    checks/history_check.cc checks/naive_history.cc gateways/history_watcher.cc
+    workloads/history_users.cc
     workloads/collection_commands.cc workloads/collection_site.cc workloads/collection_users.cc
     faults/missed_installation.cc drawn_limits.cc
     budget.cc profile.cc checks/answer_bound.cc faults/fault_family.cc

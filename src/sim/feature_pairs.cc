@@ -106,6 +106,7 @@ std::vector<PairedFeature> paired_features() {
       {"messages", has_subscribers},
       {"collections", reached_probe("node of a collection split")},
       {"streams", reached_probe("group delivers new entries")},
+      {"history of keys", reached_probe("change of a key recorded")},
       {"Redis transactions", reached_probe("transaction of a Redis user meets a conflict")},
       {"linearizable reads", drew_mechanism("linearizable reads")},
       {"windows", drew_mechanism("writes have windows")},

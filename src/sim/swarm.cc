@@ -518,6 +518,7 @@ class MechanismDraw {
     if (!chosen("further users work on collections with blocking pops", 6)) return;
     run_.world.has_collection_users = true;
     run_.world.has_bursts_of_garbage = chosen("large collections are deleted", 3);
+    run_.world.has_history_users = chosen("keys have a history", 2);
   }
 
   // A key has room for one request of each user. Retries exceed that while servers are slow.
@@ -527,10 +528,10 @@ class MechanismDraw {
     const std::size_t frame = replica::Admission::kFrameOverhead + 512 + workload.payload_bytes;
     replica::Admission::Limits limits;
     // A writer has one request, and each of two followers has an update, a read and a wait.
-    const std::uint32_t users = workload.users + (run_.world.has_message_users ? 7 : 0) +
-                                (run_.world.has_collection_users ? 11 : 0) +
-                                (run_.world.has_redis_writers ? 4 : 0) +
-                                (run_.world.patience_of_gateways ? 4 : 0);
+    const std::uint32_t users =
+        workload.users + (run_.world.has_message_users ? 7 : 0) +
+        (run_.world.has_collection_users ? 11 : 0) + (run_.world.has_history_users ? 2 : 0) +
+        (run_.world.has_redis_writers ? 4 : 0) + (run_.world.patience_of_gateways ? 4 : 0);
     limits.source_bytes = frame * users;
     limits.total_bytes = limits.source_bytes * (4 + random_.below(7));  // The largest frame fits.
     // A pack holds the payload twice, and admission wants twice its size.

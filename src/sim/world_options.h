@@ -40,6 +40,7 @@ struct WorldOptions {
   bool has_tiny_log = false;
   bool has_collection_users = false;  // sim/workloads/collection_users.h describes them.
   bool has_bursts_of_garbage = false;
+  bool has_history_users = false;  // They join those of collections (workloads/history_users.h).
   bool has_redis_writers = false;  // sim/gateways/redis_writer.h describes them.
   // If it is set, each gateway has a client of its own, and looks for another site after so long.
   // Further users then give up, resend and change gateways (sim/gateways/roving_user.h).

@@ -244,7 +244,9 @@ class BesideRedis(FileCase):
     # A claim returns entries, so Steward asks for the right to read its key.
     STRICTER_HERE = ("flushall", "flushdb", "pubsub help", "xclaim 1 1 1 1 1", "xautoclaim 1 1 1 1 1")
     # Redis has to allow all these equivalents of a command that it lacks.
-    OWN = {"getany 1": ("mget 1",), "delifeq 1 1": ("get 1", "del 1")}
+    OWN = {"getany 1": ("mget 1",), "delifeq 1 1": ("get 1", "del 1"),
+           "delifrev 1 0": ("get 1", "del 1"), "history 1": ("get 1",), "revision 1": ("get 1",),
+           "keyrange 1": ("scan 1",)}
 
     def setUp(self):
         super().setUp()

@@ -42,8 +42,10 @@ HARMLESS = ["keys *", "scan 0 count 100000", "dbsize", "time", "pubsub channels"
 
 # The name of a collection ends in the letter of its type.
 FILL = {".h": f"hset K.h m {SECRET}", ".l": f"rpush K.l m {SECRET}", ".s": f"sadd K.s m {SECRET}",
-        ".z": f"zadd K.z {SECRET} m"}
-DUMP = {".h": "hgetall K", ".l": "lrange K 0 -1", ".s": "smembers K", ".z": "zrange K 0 -1 withscores"}
+        ".z": f"zadd K.z {SECRET} m", ".x": f"xadd K.x 1-* m {SECRET}"}
+GROUP = "xgroup create K.x g 0"
+DUMP = {".h": "hgetall K", ".l": "lrange K 0 -1", ".s": "smembers K", ".z": "zrange K 0 -1 withscores",
+        ".x": "xinfo stream K full"}
 ALGEBRA = ("union", "inter", "diff")
 MOVES = ["lmove {}.l {}.l left right", "blmove {}.l {}.l left right 1", "rpoplpush {}.l {}.l",
          "brpoplpush {}.l {}.l 1", "smove {}.s {}.s m"]
@@ -71,7 +73,16 @@ READS_AND_WRITES += ["hincrby K.h m 0", "hincrbyfloat K.h m 0", "lpop K.l", "rpo
                      "zpopmin K.z", "zpopmax K.z", "bzpopmin own:b.z K.z 1", "bzpopmax own:b.z K.z 1",
                      "zmpop 2 own:b.z K.z min", "bzmpop 1 2 own:b.z K.z min", "sunionstore K.s K.s",
                      *(form.format("K", "own:b") for form in MOVES)]
+PROBES += ["xlen K.x"]
+READS += ["xrange K.x - +", "xrevrange K.x + -", "xread streams own:b.x K.x 0 0", "xinfo stream K.x",
+          "xpending K.x g"]
+WRITES += ["xadd K.x 1-* m 1", "xdel K.x 1-0", "xtrim K.x maxlen 0", "xsetid K.x 2", "xack K.x g 1-0",
+           "xgroup setid K.x g 0"]
+READS_AND_WRITES += ["xreadgroup group g c streams K.x >", "xclaim K.x g c 0 1-0",
+                     "xautoclaim K.x g c 0 0"]
 WITH_KEYS = PROBES + READS + WRITES + READS_AND_WRITES
+# These work only on keys with a history, but their refusal comes first.
+WITH_HISTORY = ["history K", "revision K", "keyrange K", "delifrev K 0"]
 
 
 def with_key(examples, key):
@@ -83,6 +94,7 @@ def names_in(examples):
 
 
 ATTEMPTS = [*with_key(WITH_KEYS, "hidden:a"), *with_key(WITH_KEYS, "hidden:absent"),
+            *with_key(WITH_HISTORY, "hidden:a"), *with_key(WITH_HISTORY, "inbox:a"),
             *with_key(WRITES + READS_AND_WRITES, "shown:a"),
             *with_key(READS + READS_AND_WRITES, "inbox:a"), *map(str.split, FORBIDDEN)]
 
@@ -106,7 +118,8 @@ class ConfinedKey(MessageCase):
         self.owner.command("SCRIPT", "LOAD", RELAY)
         for key, value in {**OUTSIDE, "own:b": "1"}.items():
             self.owner.command("SET", key, value, "EX", 3600)
-            self.assertEqual(self.owner.pipeline(with_key(FILL.values(), key)), [1, 2, 2, 1])
+            self.assertEqual(self.owner.pipeline(with_key([*FILL.values(), GROUP], key)),
+                             [1, 2, 2, 1, b"1-0", b"OK"])
         self.before = self.data()
         self.wait_equal()
         self.direct = DirectClient(self, KEY)
@@ -132,14 +145,15 @@ class ConfinedKey(MessageCase):
 
     def test_every_command_has_an_example(self):
         commands = {row[0].decode(): row for row in self.owner.command("COMMAND")}
-        self.assertEqual(set(commands), names_in(WITH_KEYS + FORBIDDEN + FORBIDDEN_AT_GATEWAY + HARMLESS))
+        self.assertEqual(set(commands), names_in(WITH_KEYS + WITH_HISTORY + FORBIDDEN +
+                                                 FORBIDDEN_AT_GATEWAY + HARMLESS))
         for name in names_in(HARMLESS):
             _, _, flags, first_key, *_ = commands[name]
             self.assertFalse(first_key or {b"write", b"movablekeys"} & set(flags), name)
 
     def test_the_examples_work_within_the_rule(self):
-        refill = [("mset", "own:a", "1", "own:b", "1"), *with_key(FILL.values(), "own:a"),
-                  *with_key(FILL.values(), "own:b")]
+        refill = [("mset", "own:a", "1", "own:b", "1"), ("del", "own:a.x"),
+                  *with_key([*FILL.values(), GROUP], "own:a"), *with_key(FILL.values(), "own:b")]
         for examples, key in ((WITH_KEYS, "own:a"), (PROBES + READS, "shown:a"), (WRITES, "inbox:a")):
             for words in with_key(examples, key):
                 for client in (self.direct, self.gateway):

@@ -103,6 +103,7 @@ inline constexpr Need kNeeds[] = {
     {"unprintable rule", Feature::kFaithfulTitles, Difference::kCheckpoint},
     {"change", Feature::kTickets},
     {"stream", Feature::kStreams},
+    {"revision", Feature::kKeyHistory},
 };
 
 }  // namespace steward::recordings

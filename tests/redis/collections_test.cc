@@ -62,7 +62,8 @@ TEST_P(Collections, EveryCommandOnEveryType) {
   std::set<Bytes> names = {"watch", "delifeq", "getany"};  // They have tests of their own below.
   for (const Words& command : directed.all("typical")) names.insert(command[0]);
   for (const kv::CommandSpec& spec : kv::commands()) {
-    if (spec.type == kv::KeyType::kStream) continue;  // They are in streams_test.cc.
+    if (spec.type == kv::KeyType::kStream) continue;     // They are in streams_test.cc.
+    if (spec.feature == Feature::kKeyHistory) continue;  // Redis has no such commands.
     EXPECT_TRUE(!spec.has_keys() || !spec.stands_for.empty() || names.contains(Bytes(spec.name)))
         << spec.name << " is missing in tests/redis/forms/directed.txt.";
   }

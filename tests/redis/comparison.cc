@@ -266,6 +266,7 @@ void Comparison::expect_all_commands_used(Subjects subjects) const {
   for (const kv::CommandSpec& spec : kv::commands()) {
     const bool is_on_streams = spec.type == kv::KeyType::kStream;
     if (is_on_streams != (subjects == Subjects::kStreams) || !spec.stands_for.empty()) continue;
+    if (spec.feature == Feature::kKeyHistory) continue;  // Redis has no such commands.
     EXPECT_TRUE(!spec.is_on_collections() || used_.contains(Bytes(spec.name)))
         << spec.name << " has never succeeded. Add it to tests/redis/forms.";
   }

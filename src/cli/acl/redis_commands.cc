@@ -22,13 +22,13 @@ constexpr std::string_view kFurtherRedisCommands =
     "hpexpireat hpexpiretime hpttl hsetex httl memory|doctor memory|help memory|malloc-stats "
     "memory|purge memory|stats msetex pfdebug pfselftest pubsub|shardchannels pubsub|shardnumsub "
     "restore-asking script|debug script|help script|show waitaof xackdel xdelex "
+    "xgroup|help xinfo|help "
     // Redis 6.2 has these two, and Redis 8.8 the rest.
     "post stralgo "
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget "
     "armset arnext arop arring arscan arseek arset hotkeys increx trimslots vadd vcard vdim vemb "
     "vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim xcfgset xidmprecord "
-    "xnack "
-    "xgroup|help xinfo|help";
+    "xnack";
 
 // Redis 8 has the category @array. The rest is of the modules that its packages include, whose
 // commands are like "json.get".

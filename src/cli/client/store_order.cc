@@ -1,19 +1,25 @@
 #include "cli/client/store_order.h"
 
+#include "common/readable.h"
+#include "common/wall_clock.h"
 #include "service/access/rule_table.h"
 #include "service/exchange/exchange.h"
 
 namespace steward::cli {
 
-Result<kv::Response> submit_store_order(const SiteClientOptions& options, kv::Request request) {
+Result<StoreClient> StoreClient::open(const SiteClientOptions& options) {
   const auto cluster = current_config(options.connection);
   if (!cluster) return cluster.error();
-  const auto client = SiteClient::open(options);
+  auto client = SiteClient::open(options);
   if (!client) return client.error();
+  return StoreClient(*std::move(client), cluster->accountability.enabled);
+}
+
+Result<kv::Response> StoreClient::send(kv::Request request, bool is_ordered) {
   request.set_login(kv::key_only_login());
-  const kv::Route route{.is_tracked = cluster->accountability.enabled};
+  const Bytes payload = kv::payload_of(request, {is_ordered, is_tracked_});
   auto response =
-      kv::response_in((*client)->submit(kv::payload_of(request, route)), route.is_tracked);
+      kv::response_in(is_ordered ? client_->submit(payload) : client_->query(payload), is_tracked_);
   if (!response) return response;
   if (response->stop() != kv::STOP_NONE) {
     return Error{ErrorCode::kUnavailable,
@@ -21,9 +27,27 @@ Result<kv::Response> submit_store_order(const SiteClientOptions& options, kv::Re
                  "again, or use a less busy --client"};
   }
   for (const kv::Value& value : response->values()) {
-    if (value.has_error()) return bad_input("the servers answer: " + value.error());
+    if (value.has_error()) {
+      return bad_input("the servers answer: " + escape_unreadable(value.error()));
+    }
   }
   return response;
+}
+
+Result<kv::Value> StoreClient::run(const std::vector<Bytes>& command, bool is_ordered) {
+  kv::Request request;
+  request.add_commands()->mutable_args()->Add(command.begin(), command.end());
+  request.set_client_time_ms(wall_clock());
+  auto response = send(std::move(request), is_ordered);
+  if (!response) return response.error();
+  if (response->values_size() != 1) return unanswered_order();
+  return std::move(*response->mutable_values(0));
+}
+
+Result<kv::Response> submit_store_order(const SiteClientOptions& options, kv::Request request) {
+  auto client = StoreClient::open(options);
+  if (!client) return client.error();
+  return client->order(std::move(request));
 }
 
 }  // namespace steward::cli

@@ -320,7 +320,8 @@ Status write_commands(const BackupFlags& flags) {
                        : write_whole_file(flags.out, CommandFile::can_begin_with, write);
   if (!written) return written;
   process::remark(
-      "the copy leaves out access rules and users (`steward acl`); only --snapshot saves them\n");
+      "the copy leaves out access rules, users and the history of keys; only --snapshot saves "
+      "them\n");
   process::remark("`steward import FILE` loads the copy into a cluster\n");
   process::remark("{} keys are copied\n", keys);
   return {};
@@ -358,7 +359,7 @@ constexpr const char* kBackupHelp =
     "One moment needs an operator's key. For Redis commands, the command first fetches\n"
     "one state into a temporary file beside FILE, or without --out in $TMPDIR or\n"
     "/var/tmp. If the client's key has a rule (`steward acl`), that must let it read\n"
-    "all keys. Only a snapshot includes the rules.";
+    "all keys. Only a snapshot includes the rules and the history of keys.";
 
 }  // namespace
 

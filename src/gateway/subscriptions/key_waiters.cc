@@ -3,11 +3,16 @@
 #include <algorithm>
 
 #include "common/probe.h"
+#include "service/request/history_stream.h"
 
 namespace steward::gateway {
 
 std::size_t KeyWaiters::QueueName::weight(BytesView login) const {
   return key.size() + (group ? group->size() : 0) + login.size() + 64;
+}
+
+std::optional<BytesView> KeyWaiters::QueueName::history() const {
+  return type == kv::KeyType::kStream ? kv::prefix_of_history_stream(key) : std::nullopt;
 }
 
 // --- waiters
@@ -158,8 +163,9 @@ void KeyWaiters::wake_next(const Queue& queue) const {
 KeyWaiters::Handle KeyWaiters::subscribe(Queues::iterator queue, const Bytes& login,
                                          std::size_t waiters) {
   kv::Topic topic;
-  topic.set_kind(kv::Topic::KEY);
-  topic.set_name(queue->first.key);
+  const auto prefix = queue->first.history();
+  topic.set_kind(prefix ? kv::Topic::HISTORY : kv::Topic::KEY);
+  topic.set_name(Bytes(prefix.value_or(queue->first.key)));
   topic.mutable_login()->ParseFromString(login);
   const Handle handle = host_.subscribe(topic);
   subscriptions_.emplace(handle, Subscription{queue, login, waiters});
@@ -193,7 +199,7 @@ void KeyWaiters::on_notice(const kv::Follower::Notice& notice) {
     auto& [name, queue] = *found->second.queue;
     if (notice.kind == Kind::kEnded) {
       on_ended(handle, notice.error);
-    } else if (notice.kind == Kind::kSubscribed ||
+    } else if (notice.kind == Kind::kSubscribed || name.history() ||
                notice.message.value() == kv::type_name(name.type)) {
       found->second.is_confirmed = true;
       queue.ready_at = ++events_;
@@ -208,7 +214,10 @@ void KeyWaiters::on_notice(const kv::Follower::Notice& notice) {
 void KeyWaiters::on_ended(Handle handle, const std::string& error) {
   const Subscription ended = subscriptions_.at(handle);
   Queue& queue = ended.queue->second;
-  if (ended.is_confirmed && ended.waiters > 0) {
+  // An adoption may lower the last ID of a stream, and its readers would then skip new entries.
+  const bool ends_reads =
+      error == kv::kStateReplaced && queue.serves_all && !ended.queue->first.history();
+  if (ended.is_confirmed && ended.waiters > 0 && !ends_reads) {
     subscriptions_.erase(handle);
     queue.handles[ended.login] = subscribe(ended.queue, ended.login, ended.waiters);
     return;

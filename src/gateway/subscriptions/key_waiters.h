@@ -95,6 +95,7 @@ class KeyWaiters {
     std::optional<Bytes> group;
 
     std::size_t weight(BytesView login) const;
+    std::optional<BytesView> history() const;  // the prefix whose history the stream is
     auto operator<=>(const QueueName&) const = default;
   };
   struct Queue {

@@ -177,6 +177,19 @@ TEST_F(KeyWaitersTest, ALostSubscriptionIsMadeAgain) {
   EXPECT_TRUE(open_.empty());
 }
 
+TEST_F(KeyWaitersTest, AnAdoptionEndsOnlyTheReadsThatCouldSkipEntries) {
+  const auto wait = [this](const Bytes& key, std::optional<Bytes> group) {
+    const Id id = waiters_.next_id();
+    waiters_.add(id, {{key}, kv::KeyType::kStream, {}, [] {}, 1, std::move(group)});
+    confirm(last_handle_);
+    end(last_handle_, std::string(kv::kStateReplaced));
+    return waiters_.error(id);
+  };
+  EXPECT_EQ(wait("events", std::nullopt), kv::kStateReplaced);
+  EXPECT_EQ(wait("events", "group"), "");
+  EXPECT_EQ(wait("__history__:c:", std::nullopt), "");
+}
+
 TEST_F(KeyWaitersTest, ARefusalEndsOnlyTheWaitsOfItsUser) {
   const Id ann = add_sleeper({"a"}, "ann");
   const Id bob = add_sleeper({"a"}, "bob");

@@ -173,6 +173,7 @@ Bytes Execution::raise(const wire::Update& update) {
   if (!progress_.admit_raise(update)) return {};
   const Rules raised(update.raise_rules());
   if (!rules().includes(raised)) pages_.set_rules(raised);
+  restore_.follow_raise();
   probe<"cluster version raised">();
   std::string words = "rules " + std::to_string(rules().number());
   if (change().serial() != serial) words += ", and withdraw the unfinished change";

@@ -155,17 +155,23 @@ TEST_F(ConversionTest, AStopKeepsOnlyThePagesAndRecordsOfTheLiveStore) {
 }
 
 TEST_F(ConversionTest, EachCollectionOfTheStoreKeepsItsMeaning) {
+  kv::HistoryOrder order;
+  order.mutable_add();
+  kv::Request request;
+  request.set_history_order(order.SerializeAsString());
+  now_.service->apply_from({"operator", {}, true}, request.SerializeAsString());
   std::vector<Bytes> digests;
   for (Records* records : now_.service->records_of_state()) {
     records->put(RecordKey::of("name"), std::to_string(digests.size()));
     digests.push_back(records->digest());
   }
-  ASSERT_EQ(digests.size(), audit::kRecordsOfStore);
+  ASSERT_EQ(digests.size(), kv::kRecordsOfHistory + 1);
   begin_epoch(true);
   const std::vector<Records*> all = now_.service->records_of_state();
-  EXPECT_EQ(audit::records_of_base(kv::kRecordsOfMembers) + 1, all.size());
+  EXPECT_EQ(audit::records_of_live(kv::kRecordsOfHistory) + 1, all.size());
   for (std::size_t own = 0; own < digests.size(); ++own) {
     EXPECT_EQ(all.at(audit::records_of_live(own))->digest(), digests[own]);
+    if (own == kv::kRecordsOfHistory) continue;
     EXPECT_EQ(all.at(audit::records_of_base(own))->digest() == digests[own],
               kv::KvStore::are_records_of_data(own));
   }

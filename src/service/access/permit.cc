@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <initializer_list>
 
 #include "service/request/glob.h"
+#include "service/request/history_stream.h"
 #include "service/request/words.h"
 
 namespace steward::kv {
@@ -26,6 +28,9 @@ namespace precedent {
 using enum Category;
 constexpr Categories kSubscribing{kPubSub, kSlow};
 constexpr Categories kListWait{kWrite, kList, kSlow, kBlocking};
+constexpr Categories kStreamWait{kRead, kStream, kSlow, kBlocking};
+constexpr Precedent kListing{"scan", {kKeyspace, kRead, kSlow}};
+constexpr Precedent kDeletion{"del", {kKeyspace, kWrite, kSlow}};
 constexpr auto kWaits = std::to_array<Precedent>({
     {"blpop", kListWait},
     {"brpop", kListWait},
@@ -35,7 +40,7 @@ constexpr auto kWaits = std::to_array<Precedent>({
     {"bzmpop", {kWrite, kSortedSet, kSlow, kBlocking}},
     {"bzpopmax", {kWrite, kSortedSet, kFast, kBlocking}},
     {"bzpopmin", {kWrite, kSortedSet, kFast, kBlocking}},
-    {"xread", {kRead, kStream, kSlow, kBlocking}, Feature::kStreams},
+    {"xread", kStreamWait, Feature::kStreams},
     {"xreadgroup", {kWrite, kStream, kSlow, kBlocking}, Feature::kStreams},
 });
 constexpr auto kReadsOfEachType = std::to_array<Precedent>({
@@ -111,15 +116,67 @@ std::optional<Refusal> Permit::check(const CheckedCommand& checked) const {
                      ? check_command(name, spec.categories)
                      : check_command(name_with_subcommand(spec, command), spec.categories);
   checked.for_each_key([&](const Bytes& key, const Use& use) {
-    if (!refusal) refusal = check_key(key, use.needs);
+    if (refusal) return;
+    // No pattern that happens to match the name of a history grants it.
+    const auto prefix =
+        spec.type == KeyType::kStream ? prefix_of_history_stream(key) : std::nullopt;
+    refusal = prefix ? check_prefix(*prefix, {.read = true}) : check_key(key, use.needs);
   });
+  const Form& form = checked.form();
+  if (!refusal) refusal = check_past(form.past);
+  if (!refusal && form.past == Past::kNames) {
+    refusal = check_prefix(form.searched_prefix, {.read = true});
+  }
   if (!refusal && spec.is_on(Target::kChannel)) refusal = check_channel(command.args(1));
-  if (!refusal && checked.form().affects_all_keys) refusal = check_prefix("", {.write = true});
+  if (!refusal && form.affects_all_keys) refusal = check_prefix("", {.write = true});
   if (!refusal && demands_complete_searches_ && spec.searches_keys()) {
-    refusal = check_prefix(checked.form().searched_prefix, {.read = true});
+    refusal = check_prefix(form.searched_prefix, {.read = true});
     if (refusal) refusal->set_is_filtered_search(true);
   }
   return refusal;
+}
+
+// A rule that is older than the history cannot name its commands. It must not gain by them what it
+// forbids through others.
+std::optional<Refusal> Permit::check_past(Past past) const {
+  const auto demand_all = [this](std::initializer_list<Precedent> all) {
+    std::optional<Refusal> refusal;
+    for (const Precedent& one : all) {
+      if (!refusal) refusal = check_command(one.name, one.categories);
+    }
+    return refusal;
+  };
+  const Precedent& get = precedent::kReadsOfEachType.front();
+  switch (past) {
+    case Past::kNothing:
+      break;
+    case Past::kRevision:
+      return demand_all({get});
+    case Past::kRevisionToDelete:
+      return demand_all({get, precedent::kDeletion});
+    case Past::kNames:
+      return demand_all({precedent::kListing});
+    case Past::kStream:
+      if (auto refusal = demand_all({precedent::kListing})) return refusal;
+      [[fallthrough]];
+    case Past::kEntries:
+      return check_reads_of_each_type(Rules::first_with(Feature::kKeyHistory));
+  }
+  return std::nullopt;
+}
+
+std::optional<Refusal> Permit::check_reads_of_each_type(Rules rules) const {
+  for (const Precedent& one : precedent::kReadsOfEachType) {
+    if (!one.counts_under(rules)) continue;
+    if (auto refusal = check_command(one.name, one.categories)) return refusal;
+  }
+  return std::nullopt;
+}
+
+std::optional<Refusal> Permit::check_wait_for_history(BytesView prefix) const {
+  if (auto refusal = check_command("xread", precedent::kStreamWait)) return refusal;
+  if (auto refusal = check_past(Past::kStream)) return refusal;
+  return check_prefix(prefix, {.read = true});
 }
 
 std::optional<Refusal> Permit::check_wait(BytesView key, Rules rules) const {
@@ -177,11 +234,7 @@ bool Permit::may_use_channel(BytesView channel) const {
 }
 
 bool Permit::may_read_everything(Rules rules) const {
-  const auto may_run = [&](const Precedent& one) {
-    return !one.counts_under(rules) || !check_command(one.name, one.categories);
-  };
-  return std::ranges::all_of(precedent::kReadsOfEachType, may_run) &&
-         !check_prefix("", {.read = true});
+  return !check_reads_of_each_type(rules) && may_read_prefix("");
 }
 
 bool Permit::may_write_everything(Rules rules) const {

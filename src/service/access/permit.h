@@ -33,12 +33,14 @@ class Permit {
   std::optional<Refusal> check_login() const;
   std::optional<Refusal> check(const CheckedCommand& checked) const;
   std::optional<Refusal> check_wait(BytesView key, Rules rules) const;
+  std::optional<Refusal> check_wait_for_history(BytesView prefix) const;
   std::optional<Refusal> check_watch(BytesView prefix) const;
   std::optional<Refusal> check_subscribe(BytesView channel) const;
   std::optional<Refusal> check_psubscribe(BytesView pattern) const;
   std::optional<Refusal> check_key(BytesView key, KeyUse use) const;
 
   bool may_read(BytesView key) const;
+  bool may_read_prefix(BytesView prefix) const { return !check_prefix(prefix, {.read = true}); }
   bool may_use_channel(BytesView channel) const;
   bool may_read_everything(Rules rules) const;
   bool may_write_everything(Rules rules) const;
@@ -54,6 +56,8 @@ class Permit {
   std::optional<Refusal> demand(Refusal::Reason reason, BytesView object, Allows allows) const;
   std::optional<Refusal> check_command(std::string_view name, Categories categories) const;
   std::optional<Refusal> check_prefix(BytesView prefix, KeyUse use) const;
+  std::optional<Refusal> check_reads_of_each_type(Rules rules) const;
+  std::optional<Refusal> check_past(Past past) const;
   std::optional<Refusal> check_channel(BytesView channel) const;
 
   const AccessRule* client_ = nullptr;

@@ -1,6 +1,7 @@
 #include "service/audit/audited_service.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "common/check.h"
@@ -475,12 +476,13 @@ std::vector<Records*> AuditedService::records_of_state() {
   for (PagedLog* log : history_->logs()) all.push_back(&log->records());
   for (State* state : states()) {
     const std::vector<Records*> own = state->service->records_of_state();
-    all.insert(all.end(), own.begin() + 1, own.end());
+    all.append_range(own | std::views::take(kv::kRecordsOfHistory) | std::views::drop(1));
   }
   for (State* state : states()) {
     if (state == &live_ || !rules_.has(Feature::kCollections)) continue;
     all.push_back(state->records_of_members());
   }
+  all.append_range(store().records_of_state() | std::views::drop(kv::kRecordsOfHistory));
   return all;
 }
 
@@ -509,7 +511,7 @@ std::optional<BuiltInService::Converted> AuditedService::convert(const ReadPages
   for (auto& [key, content] : read(0, kWriters)) {
     if (kv::KvStore::is_page_of_data(key)) out.pages.emplace(kBase + key, std::move(content));
   }
-  for (std::size_t own = 0; own < kRecordsOfStore; ++own) {
+  for (std::size_t own = 0; own < records_of_store(out.pages); ++own) {
     out.records.emplace(records_of_live(own), own);
     if (kv::KvStore::are_records_of_data(own)) out.records.emplace(records_of_base(own), own);
   }

@@ -167,7 +167,7 @@ std::vector<Node> LastWriters::writers(const std::vector<RecordId>& records,
                                        const Tags& tags, std::size_t most) const {
   std::vector<Node> found;
   for (const RecordId& record : records) {
-    const auto update = writer(record, account, tags);
+    const auto update = record.name == kEveryUpdate ? kAnyUpdate : writer(record, account, tags);
     if (update || account.past()) found.push_back(update ? *update : *account.past());
   }
   add_member_writers(records, members, account, found, most);

@@ -95,7 +95,7 @@ std::optional<BuiltInService::Converted> StoreWithoutGraph::convert(const ReadPa
   const bool is_parsed = head.ParseFromString(encoded.at(0));
   STEWARD_CHECK(is_parsed);
   Converted out{read(0, kWriters), {}};
-  for (std::size_t own = 0; own < kRecordsOfStore; ++own) {
+  for (std::size_t own = 0; own < records_of_store(out.pages); ++own) {
     out.records.emplace(own, records_of_live(own));
   }
   if (head.end() > 0) append_u64(out.pages[kEndOfLastGraph], head.end());

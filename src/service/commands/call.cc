@@ -4,15 +4,29 @@
 #include <array>
 
 #include "service/commands/collection_call.h"
+#include "service/commands/recorded_write.h"
 #include "service/messages/publisher.h"
 #include "service/request/reply.h"
 
 namespace steward::kv {
+namespace {
+
+void run_handler_of_write(Keyspace& map, const Call& call, Value& reply) {
+  const CommandSpec& spec = call.checked.spec();
+  if (spec.is_on_collections()) {
+    CollectionCall::write(std::get<CollectionHandler>(spec.handler), map, call, reply);
+  } else {
+    std::get<WriteHandler>(spec.handler)(map, call, reply);
+  }
+}
+
+}  // namespace
 
 void Call::meet(Limit limit, Value& reply) const {
   constexpr std::array kErrors = {kOutOfMemory,   kPageFull,        kStillMoving,
                                   kValueTooLarge, kPatternTooLarge, kReplyTooLarge,
-                                  kSearchTooLong, kTooManyMembers};
+                                  kSearchTooLong, kTooManyMembers,  kFullShareOfHistory,
+                                  kHistoryIsKept, kTooMuchToRecord};
   set_error(reply, kErrors.at(static_cast<std::size_t>(limit)));
   limit_met = limit;
 }
@@ -52,10 +66,10 @@ void run_write(Keyspace& map, const Call& call, Value& reply) {
   const CommandSpec& spec = call.checked.spec();
   STEWARD_CHECK(call.checked.writes());
   if (call.setting.publisher != nullptr) call.setting.publisher->begin_command(spec.event);
-  if (spec.is_on_collections()) {
-    CollectionCall::write(std::get<CollectionHandler>(spec.handler), map, call, reply);
+  if (needs_recording(map, call.checked)) {
+    run_recorded(run_handler_of_write, map, call, reply);
   } else {
-    std::get<WriteHandler>(spec.handler)(map, call, reply);
+    run_handler_of_write(map, call, reply);
   }
 }
 

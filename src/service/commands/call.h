@@ -8,6 +8,7 @@
 
 #include "common/time.h"
 #include "service/access/permit.h"
+#include "service/history/history_entry.h"
 #include "service/request/checked_command.h"
 #include "service/request/reply.h"
 
@@ -35,6 +36,7 @@ struct Setting {
   std::span<const std::uint64_t> earlier_receivers = {};  // A replay's PUBLISH returns these.
   std::span<const std::uint32_t> earlier_positions = {};  // A replay's commands once had these.
   std::uint32_t work_factor = 1;
+  Writer writer = {};  // It is known if the store keeps a history.
 };
 
 // One command to run and the bytes its reply may have. A handler whose reply could grow without

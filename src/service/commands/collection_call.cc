@@ -7,9 +7,11 @@
 #include "common/probe.h"
 #include "common/split_mix.h"
 #include "service/commands/request_trace.h"
+#include "service/commands/revisions.h"
 #include "service/commands/set_options.h"
 #include "service/data/keyspace.h"
 #include "service/request/blocking.h"
+#include "service/request/history_stream.h"
 #include "service/request/reply.h"
 #include "service/request/request_limits.h"
 #include "service/request/scores.h"
@@ -86,9 +88,9 @@ void CollectionCall::write(CollectionHandler handler, Keyspace& map, const Call&
 
 // Returns false if the reply has become an error.
 bool CollectionCall::finish(Value& reply) {
-  call_.work += paid_for(draft_.work());
+  call_.work += paid_for(draft_.work()) + (past_ ? paid_for(past_->work()) : 0);
   if (!error_.empty()) return set_error(reply, error_), false;
-  if (!limit_ && draft_.is_over_budget()) limit_ = Limit::kTooManyMembers;
+  if (!limit_ && is_over_budget()) limit_ = Limit::kTooManyMembers;
   if (limit_) call_.meet(*limit_, reply);
   return !limit_;
 }
@@ -156,9 +158,12 @@ void CollectionCall::fail(Limit limit) {
   if (goes_on()) limit_ = limit;
 }
 
+bool CollectionCall::is_over_budget() const {
+  return draft_.is_over_budget() || (past_ && past_->is_over_budget());
+}
+
 bool CollectionCall::goes_on() const {
-  return error_.empty() && !limit_ && !draft_.is_over_budget() &&
-         reply_bytes_ <= call_.reply_budget;
+  return error_.empty() && !limit_ && !is_over_budget() && reply_bytes_ <= call_.reply_budget;
 }
 
 UnixMs CollectionCall::now() const { return time_of(map_, call_); }
@@ -248,17 +253,40 @@ std::optional<KeyType> CollectionCall::type_of(int position) {
 
 Collection& CollectionCall::open(int position, KeyType type) {
   charge(kPricePerOpenedKey);
+  const BytesView key = text(position);
+  if (type == KeyType::kStream && prefix_of_history_stream(key)) return open_history(key);
   const auto stored = type_of(position);
   if (stored && stored != type) fail(kWrongType);
-  if (!goes_on()) {
-    return placeholders_.try_emplace(type, draft_, map_.hash_key(), type, "").first->second;
-  }
-  const BytesView key = text(position);
+  if (!goes_on()) return placeholder(type);
   if (const auto known = keys_.find(key); known != keys_.end()) return known->second.collection;
   const Bytes head = stored ? map_.get(key).value() : Bytes();
   OpenKey opened{{draft_, map_.hash_key(), type, head}, stored ? key.size() + head.size() : 0};
   if (is_allowed_descents(spec_) && keys_.size() < 2) allow_descent(opened.collection, 0);
   return keys_.emplace(key, std::move(opened)).first->second.collection;
+}
+
+Collection& CollectionCall::placeholder(KeyType type) {
+  return placeholders_.try_emplace(type, draft_, map_.hash_key(), type, "").first->second;
+}
+
+Collection& CollectionCall::open_history(BytesView name) {
+  if (spec_.writes()) fail(kNameOfHistory);
+  const KeptPrefix* const kept = map_.history().find(prefix_of_history_stream(name).value());
+  if (kept == nullptr) fail(kNoHistory);
+  if (!goes_on()) return placeholder(KeyType::kStream);
+  Draft& past = draft_of_history();
+  OpenKey opened{{past, map_.hash_key(), KeyType::kStream, past.read(kept->root()).encoded()}};
+  return keys_.emplace(name, std::move(opened)).first->second.collection;
+}
+
+const KeptPrefix* CollectionCall::history_of(int position) {
+  const KeptPrefix* const kept = map_.history_of(text(position));
+  if (kept == nullptr) fail(kNoHistory);
+  return kept;
+}
+
+Draft& CollectionCall::draft_of_history() {
+  return past_ ? *past_ : past_.emplace(map_.history().nodes(), most_work_of(call_));
 }
 
 Collection& CollectionCall::replace(int position, KeyType type) {

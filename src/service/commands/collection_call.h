@@ -19,6 +19,8 @@
 
 namespace steward::kv {
 
+class KeptPrefix;
+
 class CollectionCall {
  public:
   // A reply that exceeds the call's budget may be incomplete, and its command has changed nothing.
@@ -76,6 +78,12 @@ class CollectionCall {
   void wake_readers() { wakes_readers_ = true; }
   void remove_range(Collection& sorted_set, Ranks ranks);
 
+  // --- The history of keys, which a command can only read.
+
+  // It fails if the key at this position has none.
+  const KeptPrefix* history_of(int position);
+  Draft& draft_of_history();
+
   // --- Parts of long replies are made here, so that they are counted.
 
   std::size_t reply_bytes() const { return reply_bytes_; }
@@ -100,6 +108,9 @@ class CollectionCall {
 
   CollectionCall(const Keyspace& map, const Call& call);
   bool finish(Value& reply);
+  bool is_over_budget() const;
+  Collection& open_history(BytesView name);
+  Collection& placeholder(KeyType type);
   void allow_paths(std::uint64_t paths, std::uint64_t levels, std::size_t bytes);
   void sweep();
   bool only_removes() const {
@@ -112,6 +123,7 @@ class CollectionCall {
   const Call& call_;
   const CommandSpec& spec_;
   Draft draft_;
+  std::optional<Draft> past_;  // of the history's nodes
   std::map<BytesView, OpenKey> keys_;
   std::optional<OpenKey> replacement_;
   std::map<KeyType, Collection> placeholders_;  // They stand for all keys after an error.

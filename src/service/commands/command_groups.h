@@ -16,6 +16,7 @@ using CommandGroup = std::span<const CommandSpec>;
 CommandGroup algebra_commands();
 CommandGroup expiry_commands();
 CommandGroup group_commands();
+CommandGroup history_commands();
 CommandGroup key_commands();
 CommandGroup list_commands();
 CommandGroup member_commands();

@@ -15,10 +15,10 @@ std::span<const CommandSpec> commands() {
   static const std::vector<CommandSpec> rows = [] {
     std::vector<CommandSpec> all;
     for (const auto group :
-         {algebra_commands(), expiry_commands(), group_commands(), key_commands(), list_commands(),
-          member_commands(), message_commands(), pop_commands(), script_commands(),
-          search_commands(), sorted_set_commands(), stream_commands(), stream_info_commands(),
-          stream_read_commands(), string_commands()}) {
+         {algebra_commands(), expiry_commands(), group_commands(), history_commands(),
+          key_commands(), list_commands(), member_commands(), message_commands(), pop_commands(),
+          script_commands(), search_commands(), sorted_set_commands(), stream_commands(),
+          stream_info_commands(), stream_read_commands(), string_commands()}) {
       all.insert(all.end(), group.begin(), group.end());
     }
     std::ranges::sort(all, {}, [](const CommandSpec& spec) {

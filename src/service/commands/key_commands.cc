@@ -8,6 +8,7 @@
 #include "service/commands/collection_call.h"
 #include "service/commands/command_groups.h"
 #include "service/commands/storing.h"
+#include "service/request/history_stream.h"
 #include "service/request/watch.h"
 #include "service/request/words.h"
 
@@ -28,6 +29,14 @@ bool copy_key(Keyspace& map, const Call& call, Value& reply) {
   }
   map.set_deadline(target, map.deadline(key_of(call)));
   return true;
+}
+
+// Returns false, with the error in `reply`, if a stream would get a name under which nobody can
+// read it.
+bool check_name_of_target(const Keyspace& map, const Call& call, Value& reply) {
+  if (!prefix_of_history_stream(call.command.args(2))) return true;
+  if (map.type(key_of(call)) == KeyType::kStream) set_error(reply, kNameOfHistory);
+  return !reply.has_error();
 }
 
 std::uint64_t stored_bytes(const Keyspace& map, BytesView key) {
@@ -91,6 +100,7 @@ void run_rename(Keyspace& map, const Call& call, Value& reply) {
   const Bytes& target = call.command.args(2);
   const bool only_new = kTarget == IfPresent::kDecline;
   if (!map.length(key_of(call))) return set_error(reply, "ERR no such key");
+  if (!check_name_of_target(map, call, reply)) return;
   if (only_new && map.length(target)) return set_integer(reply, 0);
   if (target != key_of(call)) {
     if (!has_room_for_copy(map, call, false)) return call.meet(Limit::kOutOfMemory, reply);
@@ -110,7 +120,7 @@ void run_copy_collection(CollectionCall& call, Value& reply) {
 void run_copy(Keyspace& map, const Call& call, Value& reply) {
   const Bytes& target = call.command.args(2);
   const bool replaces = parse_copy_options(call.command, reply);
-  if (reply.has_error()) return;
+  if (reply.has_error() || !check_name_of_target(map, call, reply)) return;
   if (target == key_of(call)) {
     return set_error(reply, "ERR source and destination objects are the same");
   }
@@ -138,6 +148,7 @@ void run_flushall(Keyspace& map, const Call& call, Value& reply) {
   if (command.args_size() > 2 || (command.args_size() == 2 && mode != "sync" && mode != "async")) {
     return set_error(reply, kSyntaxError);
   }
+  if (map.keeps_history()) return call.meet(Limit::kHistoryIsKept, reply);
   map.clear();
   set_ok(reply);
 }

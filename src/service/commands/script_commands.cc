@@ -16,9 +16,9 @@
 #include "service/commands/command_groups.h"
 #include "service/commands/command_table.h"
 #include "service/commands/request_trace.h"
+#include "service/commands/savepoint.h"
 #include "service/commands/script_store.h"
 #include "service/commands/storing.h"
-#include "service/messages/publisher.h"
 #include "service/request/request_limits.h"
 #include "service/request/unsupported.h"
 #include "service/script/lua_hooks.h"
@@ -51,7 +51,8 @@ std::optional<Reply> refuse_in_script(const CheckedCommand& checked) {
   if (checked.problem() == CheckedCommand::Problem::kArity) {
     return error("ERR Wrong number of args calling Redis command from script");
   }
-  if (checked.spec().flags.has(Flag::kNoScript) || !checked.spec().stands_for.empty()) {
+  if (checked.spec().flags.has(Flag::kNoScript) || !checked.spec().stands_for.empty() ||
+      checked.form().past != Past::kNothing) {
     return error("ERR This Redis command is not allowed from script");
   }
   return checked.is_valid() ? std::nullopt : std::optional(ended_by_limit(checked.error()));
@@ -105,10 +106,11 @@ void from_script(Reply& reply, Value& value) {
 class ScriptCommands {
  public:
   // A replayed script cannot wait, so it goes by agreed time alone.
-  ScriptCommands(Keyspace& map, const Call& eval)
+  ScriptCommands(Keyspace& map, const Call& eval, BytesView digest)
       : map_(map),
         setting_(eval.setting),
         is_read_only_(eval.checked.spec().flags.has(Flag::kReadOnly)) {
+    setting_.writer.script = digest;
     if (setting_.is_replay) setting_.own_time = 0;
     if (setting_.rules.has(Feature::kVariedRandomChoices)) ordinal_ = mix(eval.ordinal);
   }
@@ -252,16 +254,12 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
                 Value& reply) {
   const std::vector<BytesView> words(call.command.args().begin() + 3, call.command.args().end());
   const std::size_t keys = call.checked.count_keys();
-  const Keyspace::Trees before = map.save();
-  const std::uint64_t changes = map.changes();
-  const std::uint64_t erasing_work = call.setting.trace->erasing_work;
-  Publisher* const publisher = call.setting.publisher;
-  const std::size_t messages = publisher == nullptr ? 0 : publisher->size();
+  const Savepoint before(map, call);
   // As in a transaction, only the size at the end has to fit into maxmemory.
   const bool is_judged_whole = call.setting.rules.has(Feature::kDrainableStore) &&
                                map.memory().limit > 0 && !map.is_in_transaction();
   if (is_judged_whole) map.begin_transaction();
-  ScriptCommands commands(map, call);
+  ScriptCommands commands(map, call, digest);
   script::Outcome outcome = call.setting.scripts->interpreter().run(
       call.setting.rules, source, std::span(words).first(keys), std::span(words).subspan(keys),
       [&commands](std::vector<Bytes> command, std::uint64_t& work) {
@@ -280,12 +278,10 @@ void run_source(Keyspace& map, const Call& call, const Bytes& digest, const Byte
   call.setting.trace->script_met_limit = outcome.end == ScriptEnd::kOverLimit;
   if (outcome.end == ScriptEnd::kOverLimit || reply.ByteSizeLong() > call.reply_budget) {
     probe<"script undone by a limit">();
-    if (publisher != nullptr) publisher->roll_back(messages);
-    call.work += std::exchange(call.setting.trace->erasing_work, erasing_work) - erasing_work;
-    return map.roll_back(before, changes);
+    return before.roll_back();
   }
   commands.add_writes_to_trace();
-  if (map.changes() == changes) return;
+  if (!before.has_changes()) return;
   call.setting.trace->sources.emplace(digest, source);
   call.setting.trace->source_bytes += source.size();
 }

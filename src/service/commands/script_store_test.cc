@@ -125,6 +125,7 @@ TEST_F(PinnedScripts, APinOutlastsTheRestoreOfASnapshotWithoutIt) {
   store_ = new_store(Rules(9));
   ASSERT_TRUE(list({digest_}));
   EXPECT_EQ(load(), digest_);
+  follow_rules(store_, Rules::newest(), Rules(9));  // It changes no page.
   saved_.save(store_);
   store_ = new_store();
   ASSERT_TRUE(list({pinned_to_twin()}));

@@ -12,10 +12,13 @@
 #include "common/probe.h"
 #include "common/split_mix.h"
 #include "service/commands/command_groups.h"
+#include "service/commands/revisions.h"
 #include "service/commands/storing.h"
+#include "service/history/history_edit.h"
 #include "service/request/glob.h"
 #include "service/request/request_limits.h"
 #include "service/request/scan_options.h"
+#include "service/request/words.h"
 #include "wire/limits.h"
 
 namespace steward::kv {
@@ -51,6 +54,8 @@ class Search {
     work_ += kPerPatternByte * pattern.size();
   }
 
+  // The names come from an index, whose nodes are paid for separately.
+  void use_index() { per_key_ = kPerKey; }
   std::uint64_t least_work(std::uint64_t keys) const { return keys * per_key_; }
 
   bool hides_keys() const { return hides_keys_; }
@@ -106,6 +111,110 @@ class Search {
   std::array<std::uint64_t, 4> hidden_ = {};
 };
 
+// --- the index of a prefix with a history (docs/protocols/history.md#listing)
+
+// These are part of Feature::kKeyHistory.
+constexpr std::uint64_t kLeastWorkPerIndexedKey = 256;
+constexpr std::size_t kBytesOfIndexedScan = 1 << 20;
+
+// Finds all matches, unless their names exceed `most_bytes`, and returns the bytes that it has
+// found. It returns nullopt and finds nothing if no index can do that within `most_work`.
+std::optional<std::size_t> search_index(const Keyspace& map, const Call& call,
+                                        const ScanOptions& options, std::uint64_t most_work,
+                                        std::size_t most_bytes, Values& keys) {
+  const BytesView beginning = call.checked.form().searched_prefix;
+  const KeptPrefix* const kept = map.history_of(beginning);
+  // The graph runs a script again without the index. The work would count hidden keys.
+  if (kept == nullptr || !is_indexed(*kept) || call.is_in_script ||
+      !call.setting.permit.may_read_prefix(beginning)) {
+    return std::nullopt;
+  }
+  Draft draft(map.history().nodes(), kUnboundedWork);
+  const PrefixHistory history(draft, *kept);
+  if (history.count_names(beginning) > most_work / kLeastWorkPerIndexedKey) return std::nullopt;
+  const std::uint64_t work_before = call.work;
+  const auto has_work = [&] { return call.work - work_before + draft.work().total() <= most_work; };
+  Search search(map, options.pattern, call);
+  search.use_index();
+  std::size_t bytes = 0;
+  history.walk_names(beginning, "", [&](BytesView name) {
+    if (search.finds(name, options.type)) {
+      keys.add_values()->set_bulk(Bytes(name));
+      bytes += name.size();
+    }
+    return bytes <= most_bytes && has_work();
+  });
+  const bool is_done = has_work();
+  call.work += draft.work().total();
+  if (!is_done) return keys.Clear(), std::nullopt;
+  probe<"keys listed from an index">();
+  return bytes;
+}
+
+// A cursor cannot name a place in the index, so the index has to give all matches at once.
+bool scan_index(const Keyspace& map, const Call& call, const ScanOptions& options, Values& keys) {
+  const auto bytes = search_index(map, call, options, kMaxBatchWork, kBytesOfIndexedScan, keys);
+  if (bytes && *bytes <= kBytesOfIndexedScan) return true;
+  keys.Clear();
+  return false;
+}
+
+struct KeyRange {
+  Bytes first;
+  std::int64_t count = INT64_MAX;
+};
+
+// An error is in `reply`.
+KeyRange parse_key_range(const Command& command, Value& reply) {
+  KeyRange range;
+  for (int i = 2; i < command.args_size() && !reply.has_error(); i += 2) {
+    const std::string word = lower_case(command.args(i));
+    if (i + 1 == command.args_size() || (word != "after" && word != "count")) {
+      set_error(reply, kSyntaxError);
+    } else if (word == "after") {
+      range.first = command.args(i + 1) + '\0';
+    } else if (range.count = parse_integer(command.args(i + 1)).value_or(0); range.count < 1) {
+      set_error(reply, "ERR value is out of range, must be positive");
+    }
+  }
+  return range;
+}
+
+void run_keyrange(const Keyspace& map, const Call& call, Value& reply) {
+  const Bytes& beginning = call.command.args(1);
+  if (beginning.size() > limits::kMaxKeyBytes) return call.meet(Limit::kPatternTooLarge, reply);
+  const KeyRange range = parse_key_range(call.command, reply);
+  if (reply.has_error()) return;
+  const KeptPrefix* const kept = map.history_of(beginning);
+  if (kept == nullptr) return set_error(reply, kNoHistory);
+  if (!is_indexed(*kept)) {
+    return set_error(reply, "TRYAGAIN the servers are still indexing the keys of this prefix");
+  }
+  Draft draft(map.history().nodes(), {call.collection_budget, 0});
+  const std::uint64_t work = call.work;
+  Search search(map, "*", call);
+  search.use_index();
+  Values& keys = *reply.mutable_array();
+  std::size_t bytes = 0;
+  PrefixHistory(draft, *kept).walk_names(beginning, range.first, [&](BytesView name) {
+    if (search.finds(name)) {
+      keys.add_values()->set_bulk(Bytes(name));
+      bytes += name.size();
+    }
+    draft.charge(std::exchange(call.work, work) - work);  // The draft watches the whole budget.
+    return keys.values_size() < range.count && bytes <= call.reply_budget;
+  });
+  call.work += draft.work().total();
+  if (draft.is_over_budget()) call.meet(Limit::kTooManyMembers, reply);
+}
+
+void refine_keyrange(const Command& command, Rules /*rules*/, Form& form) {
+  form.past = Past::kNames;
+  form.searched_prefix = BytesView(command.args(1)).substr(0, limits::kMaxKeyBytes);
+}
+
+// --- all keys, in the order of their positions
+
 // A cursor is the number of a bucket; or, counted from behind these, the upper part of a position:
 // few enough bits for clients that hold it in a double.
 constexpr unsigned kCursorShift = 16;
@@ -155,6 +264,7 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   Values& parts = *reply.mutable_array();
   Value& next = *parts.add_values();
   Values& keys = *parts.add_values()->mutable_array();
+  if (*cursor == 0 && scan_index(map, call, options, keys)) return next.set_bulk("0");
   std::int64_t seen = 0;
   std::size_t bytes = 0;
   const auto enough = [&] {
@@ -204,8 +314,10 @@ void run_keys(const Keyspace& map, const Call& call, Value& reply) {
     return call.meet(Limit::kPatternTooLarge, reply);
   }
   Values& keys = *reply.mutable_array();
+  const ScanOptions all{.pattern = call.command.args(1), .type = {}};
+  if (search_index(map, call, all, call.search_budget, call.reply_budget, keys)) return;
   std::size_t bytes = 0;
-  Search search(map, call.command.args(1), call);
+  Search search(map, all.pattern, call);
   if (search.least_work(map.size()) > call.search_budget)
     return call.meet(Limit::kSearchTooLong, reply);
   const std::uint64_t work_before = call.work;
@@ -268,6 +380,10 @@ namespace row {
 
 // clang-format off
 constexpr CommandSpec kSearchCommands[] = {
+  {"keyrange", -2, run_keyrange, Feature::kKeyHistory, kOnKeys, {kReadOnly, kNoScript},
+   on(Target::kAllKeys), kLongReply, Work::kSearchOfSomeKeys, kNoEvent,
+   {"7.0.0", "O(log N + M) for M keys", "Lists keys within a prefix that has a history, in order"},
+   {.refine = refine_keyrange}},
   {"keys", 2, run_keys, kInEveryVersion, kOnKeys + Category::kDangerous, {kReadOnly},
    on(Target::kAllKeys), kLongReply, Work::kSearchOfAllKeys, kNoEvent,
    {"1.0.0", "O(N) in the number of keys", "Returns every key that matches a pattern"},

@@ -33,7 +33,7 @@ const Bytes* argument_after(const Command& command, int index) {
 
 // Returns how many arguments the option has taken, or 0 if it is wrong.
 int take_set_option(BytesView word, const Bytes* operand, Rules rules, SetOptions& options) {
-  const bool compares = options.only_equal_to != nullptr;
+  const bool compares = options.compares();
   if (word == "nx" && !options.only_present && !compares) {
     options.only_new = true;
   } else if (word == "xx" && !options.only_new && !compares) {
@@ -43,6 +43,10 @@ int take_set_option(BytesView word, const Bytes* operand, Rules rules, SetOption
   } else if (word == "ifeq" && rules.has(Feature::kConditionalWrites)) {
     if (operand == nullptr || options.is_conditional()) return 0;
     options.only_equal_to = operand;
+    return 2;
+  } else if (word == "ifrev" && rules.has(Feature::kKeyHistory)) {
+    if (operand == nullptr || options.is_conditional()) return 0;
+    options.only_at_revision = operand;
     return 2;
   } else if (word == "keepttl" && options.time == nullptr && rules.has(Feature::kExpiry)) {
     options.keeps_deadline = true;

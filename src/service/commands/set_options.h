@@ -20,13 +20,15 @@ struct SetOptions {
   bool only_new = false;
   bool only_present = false;
   const Bytes* only_equal_to = nullptr;
+  const Bytes* only_at_revision = nullptr;
   bool get = false;
   bool keeps_deadline = false;
   bool persists = false;  // only of GETEX
   const Bytes* time = nullptr;
   TimeUnit unit;
 
-  bool is_conditional() const { return only_new || only_present || only_equal_to != nullptr; }
+  bool compares() const { return only_equal_to != nullptr || only_at_revision != nullptr; }
+  bool is_conditional() const { return only_new || only_present || compares(); }
 };
 
 // Both return nullopt for a syntax error. The options point into the command.

@@ -7,6 +7,7 @@
 #include "common/probe.h"
 #include "service/commands/command_groups.h"
 #include "service/commands/stream_call.h"
+#include "service/request/history_stream.h"
 #include "service/request/request_limits.h"
 #include "service/request/stream_read.h"
 
@@ -42,6 +43,14 @@ Values& add_stream(CollectionCall& call, int key, Value& reply) {
   return *pair.add_values()->mutable_array();
 }
 
+// A watcher may go on from an entry that is kept, or from the last one that has left. It may also
+// name a time, or an entry that this server has yet to execute.
+bool has_missed_history(const Stream& history, StreamId seen) {
+  const Stream::Counters& counters = history.counters();
+  const bool is_to_come = seen.sequence > counters.last.sequence && seen.ms >= counters.last.ms;
+  return seen.sequence != 0 && !is_to_come && seen != counters.last_deleted && !history.has(seen);
+}
+
 void run_xread(CollectionCall& call, Value& reply) {
   const StreamRead read = checked_read(call);
   reply.mutable_null_array();
@@ -54,6 +63,11 @@ void run_xread(CollectionCall& call, Value& reply) {
           "<consumer> option.");
     }
     const StreamId seen = exact_id(call, read.id_of(key));
+    if (prefix_of_history_stream(call.text(key)) && has_missed_history(stream, seen)) {
+      probe<"watcher has missed entries of a history">();
+      return call.fail(
+          "LOST the history does not hold all changes since this revision: read the keys again");
+    }
     const bool asks_again = read.timeout_ms.has_value();
     if (seen >= stream.newest_id() || (asks_again && has_enough_for_consumer(call))) continue;
     const Portion portion = asks_again || read.count > 0 ? portion_for_consumer(read) : Portion();

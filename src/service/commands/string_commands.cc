@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "service/commands/command_groups.h"
+#include "service/commands/revisions.h"
 #include "service/commands/set_options.h"
 #include "service/commands/storing.h"
 #include "service/data/keyspace.h"
@@ -29,7 +30,13 @@ std::size_t encoded_bytes(const Keyspace& map, BytesView key) {
   return field_bytes(map.length(key).value_or(0));
 }
 
-bool condition_holds(const Keyspace& map, BytesView key, const SetOptions& options) {
+// An error is in `reply`.
+bool condition_holds(const Keyspace& map, const Call& call, const SetOptions& options,
+                     Value& reply) {
+  const Bytes& key = key_of(call);
+  if (options.only_at_revision != nullptr) {
+    return has_revision(map, call, *options.only_at_revision, reply);
+  }
   if (options.only_equal_to != nullptr) return has_value(map, key, *options.only_equal_to);
   return !options.is_conditional() || map.length(key).has_value() == options.only_present;
 }
@@ -92,7 +99,11 @@ void refine_set(const Command& command, Rules rules, Form& form) {
   use.effect = Effect::kUpdates;
   const auto options = parse_set_options(command, Rules::newest());
   if (!options) return;
-  const bool compares = options->only_equal_to != nullptr;
+  if (options->only_at_revision != nullptr) {
+    if (!rules.has(Feature::kKeyHistory)) return;
+    form.past = Past::kRevision;
+  }
+  const bool compares = options->compares();
   form.is_newer = compares || options->time != nullptr || options->keeps_deadline;
   use.needs.read = options->get || compares;
   if (options->is_conditional()) {
@@ -112,7 +123,8 @@ void run_set(Keyspace& map, const Call& call, Value& reply) {
   }
   const bool reads_value = options->get || options->only_equal_to != nullptr;
   if (reads_value && !check_string(map, call, reply)) return;
-  const bool refused = !condition_holds(map, key_of(call), *options);
+  const bool refused = !condition_holds(map, call, *options, reply);
+  if (reply.has_error()) return;
   if (options->get || refused)
     set_value(reply, options->get ? map.get(key_of(call)) : std::nullopt);
   if (refused || !store(map, call, call.command.args(2), reply)) return;
@@ -248,7 +260,6 @@ void run_change_by(Keyspace& map, const Call& call, Value& reply) {
 namespace row {
 
 constexpr Use kCreates{Effect::kUpdates, {.write = true}, "OW insert", Declines::kWithZero};
-constexpr Use kDeletesIfEqual{Effect::kUpdates, kReadAndWrite, "RM delete"};
 constexpr Use kTakes{Effect::kTakes, kReadAndWrite, "RW access delete", Declines::kWithNull};
 constexpr Use kSets{Effect::kOverwrites, {.write = true}, "RW access update variable_flags"};
 
@@ -265,7 +276,7 @@ constexpr CommandSpec kStringCommands[] = {
    one_key(kReadsAndUpdates), kShortReply, Work::kPlain, event("incrby"),
    {"1.0.0", "O(log N)", "Subtracts a number from an integer value"}},
   {"delifeq", 3, run_delifeq, Feature::kConditionalWrites, kOnStrings, {kWrite, kFast},
-   one_key(kDeletesIfEqual), kShortReply, Work::kPlain, kNoEvent,
+   one_key(kDeletesOnCondition), kShortReply, Work::kPlain, kNoEvent,
    {"9.0.0", "O(log N)", "Deletes a key if it has this value"}},
   {"get", 2, run_get, kInEveryVersion, kOnStrings, {kReadOnly, kFast},
    one_key(kReads), kValuesReply, Work::kPlain, kNoEvent,

@@ -4,6 +4,7 @@
 #include <bit>
 #include <ranges>
 
+#include "common/check.h"
 #include "common/split_mix.h"
 #include "service/data/bounded_records.h"
 #include "service/data/head.h"
@@ -32,15 +33,22 @@ std::optional<RecordKey> Keyspace::in_records(BytesView key) const {
 RecordKey Keyspace::place_of(BytesView key) const { return {std::rotl(hash(key), 4), key}; }
 
 std::optional<Bytes> Keyspace::get(BytesView key, std::size_t offset, std::size_t count) const {
-  if (has_expired(key)) return std::nullopt;
+  return has_expired(key) ? std::nullopt : stored_value(key, offset, count);
+}
+
+std::optional<std::size_t> Keyspace::length(BytesView key) const {
+  return has_expired(key) ? std::nullopt : stored_length(key);
+}
+
+std::optional<Bytes> Keyspace::stored_value(BytesView key, std::size_t offset,
+                                            std::size_t count) const {
   if (const auto record = in_records(key)) return trees_->values.get(*record, offset, count);
   const Bytes* value = buckets_.find(key);
   if (value == nullptr) return std::nullopt;
   return value->substr(std::min(offset, value->size()), count);
 }
 
-std::optional<std::size_t> Keyspace::length(BytesView key) const {
-  if (has_expired(key)) return std::nullopt;
+std::optional<std::size_t> Keyspace::stored_length(BytesView key) const {
   if (const auto record = in_records(key)) return trees_->values.length(*record);
   const Bytes* value = buckets_.find(key);
   return value == nullptr ? std::nullopt : std::optional(value->size());
@@ -70,6 +78,7 @@ bool Keyspace::put(std::span<const Pair> pairs) {
                        [this](const Pair& pair) { return !in_records(pair.first); });
   if (!buckets_.put(in_buckets)) return false;
   for (const auto& [key, value] : pairs) {
+    before_change(key);
     tell(Write::kBeforeStore, key);
     drop_collection(key, OldNodes::kDiscard);
     if (const auto record = in_records(key)) trees_->values.put(*record, value);
@@ -85,6 +94,7 @@ bool Keyspace::append(BytesView key, BytesView suffix) {
     return put({&pair, 1});
   }
   const auto record = in_records(key);
+  before_change(key);
   tell(Write::kBeforeStore, key);
   if (record) trees_->values.append(*record, suffix);
   if (!record && !buckets_.append(key, suffix)) return false;
@@ -100,6 +110,7 @@ bool Keyspace::erase(BytesView key, OldNodes old_nodes) {
 }
 
 bool Keyspace::erase_value(BytesView key, OldNodes old_nodes) {
+  before_change(key);
   drop_collection(key, old_nodes);
   if (has_deadlines()) trees_->deadlines.set(place_of(key), std::nullopt);
   const auto record = in_records(key);
@@ -107,6 +118,7 @@ bool Keyspace::erase_value(BytesView key, OldNodes old_nodes) {
 }
 
 void Keyspace::clear() {
+  STEWARD_CHECK(!keeps_history());
   ++changes_;
   buckets_.clear();
   if (!trees_) return;
@@ -115,6 +127,12 @@ void Keyspace::clear() {
   trees_->nodes.clear();
   trees_->collections = 0;
   tell(Write::kClear, {});
+}
+
+void Keyspace::before_change(BytesView key, bool is_of_value) const {
+  if (history_of(key) == nullptr) return;
+  STEWARD_CHECK(recorder_ != nullptr);
+  recorder_->before_change(key, is_of_value);
 }
 
 void Keyspace::note_write(Write write, BytesView key, BytesView value) {
@@ -155,6 +173,7 @@ std::optional<KeyType> Keyspace::type(BytesView key) const {
 }
 
 void Keyspace::put_collection(BytesView key, KeyType type, BytesView head, OldNodes old_nodes) {
+  before_change(key);
   tell(Write::kBeforeStore, key);
   const RecordKey place = place_of(key);
   const bool had_expired = has_expired(key);
@@ -203,6 +222,7 @@ std::optional<UnixMs> Keyspace::deadline(BytesView key) const {
 
 void Keyspace::set_deadline(BytesView key, std::optional<UnixMs> deadline) {
   if (!deadline && !has_deadlines()) return;
+  before_change(key, /*is_of_value=*/false);
   trees_->deadlines.set(place_of(key), deadline);
   note_write(deadline ? Write::kSetDeadline : Write::kDropDeadline, key);
   // A reader may have missed the stream because the old deadline had passed by its own clock.
@@ -240,6 +260,7 @@ void Keyspace::continue_from(const Keyspace& live) {
   time_ = live.time_;
   versions_given_ = live.versions_given_;
   saved_counters_.reset();
+  if (trees_) trees_->history = live.history();
 }
 
 Bytes Keyspace::lasting_state() const {
@@ -335,6 +356,10 @@ PageChanges Keyspace::collect() {
   if (const Bytes now = counters_page(); std::exchange(saved_counters_, now) != now) {
     changes[kCountersPage] = now.empty() ? std::nullopt : std::optional(now);
   }
+  // Once a store has this page, only a restore takes it away.
+  if (const Bytes now = trees_ ? history().page() : ""; std::exchange(saved_history_, now) != now) {
+    changes[kHistoryPage] = now;
+  }
   return changes;
 }
 
@@ -356,18 +381,21 @@ void Keyspace::mark_all_changed() {
   buckets_.mark_all_changed();
   limit_changed_ = true;
   saved_counters_.reset();
+  saved_history_.clear();
 }
 
 bool Keyspace::load(const std::map<PageKey, Bytes>& pages) {
   const auto page = [&pages](PageKey key) {
     return pages.contains(key) ? std::optional<BytesView>(pages.at(key)) : std::nullopt;
   };
-  return buckets_.load(pages) && load_counters(page(kCountersPage)) && load_limit(page(kLimitPage));
+  return buckets_.load(pages) && load_counters(page(kCountersPage)) &&
+         load_limit(page(kLimitPage)) && load_history(page(kHistoryPage));
 }
 
 bool Keyspace::load_changes(const PageChanges& pages) {
   if (!buckets_.load_changes(pages)) return false;
   if (pages.contains(kCountersPage) && !load_counters(pages.at(kCountersPage))) return false;
+  if (pages.contains(kHistoryPage) && !load_history(pages.at(kHistoryPage))) return false;
   return !pages.contains(kLimitPage) || load_limit(pages.at(kLimitPage));
 }
 
@@ -386,6 +414,11 @@ bool Keyspace::load_counters(std::optional<BytesView> encoded) {
   }
   saved_counters_ = counters_page();
   return true;
+}
+
+bool Keyspace::load_history(std::optional<BytesView> encoded) {
+  saved_history_ = encoded.value_or("");
+  return trees_ ? history().load(saved_history_) : !encoded;
 }
 
 bool Keyspace::load_limit(std::optional<BytesView> encoded) {

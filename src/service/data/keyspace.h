@@ -5,6 +5,7 @@
 #pragma once
 
 #include "service/data/deadlines.h"
+#include "service/data/history_store.h"
 #include "service/data/legacy/paged_map.h"
 #include "service/data/node_store.h"
 #include "service/data/store_part.h"
@@ -27,7 +28,8 @@ enum class Write : std::uint8_t {
   kSetDeadline,
   kDropDeadline,
   kClear,
-  kForReaders,  // A read that waits for this stream may have another result now.
+  kForReaders,   // A read that waits for this stream may have another result now.
+  kForWatchers,  // The same holds for the history of this prefix.
 };
 
 // A Keyspace tells its observer of each change, so that no command can make one unnoticed.
@@ -40,6 +42,14 @@ class WriteObserver {
   virtual void on_event(BytesView key, KeyType type, std::string_view event) = 0;
 };
 
+// A Keyspace refuses to change a key that has a history without such an observer.
+class ChangeObserver {
+ public:
+  virtual ~ChangeObserver() = default;
+  // If the change is not of the value, it is of the deadline. It may turn out to change nothing.
+  virtual void before_change(BytesView key, bool is_of_value) = 0;
+};
+
 class Keyspace {
  public:
   using Pair = PagedMap::Pair;
@@ -49,7 +59,7 @@ class Keyspace {
   static constexpr PageKey kBuckets = PagedMap::kPages;
   // It holds the time, the number of versions and the counters of collections, unless all are 0.
   static constexpr PageKey kCountersPage = kBuckets + 1;
-  static constexpr PageKey kPages = kBuckets + 2;  // Loading ignores later ones.
+  static constexpr PageKey kPages = kBuckets + 2;  // Only kHistoryPage comes later.
   static_assert(kPages == kScriptsPage);
   static constexpr std::uint64_t kMaxWatched = 1 << 16;
 
@@ -67,6 +77,10 @@ class Keyspace {
   std::optional<Bytes> get(BytesView key, std::size_t offset = 0,
                            std::size_t count = Bytes::npos) const;
   std::optional<std::size_t> length(BytesView key) const;
+  // These two also see a key that has expired.
+  std::optional<Bytes> stored_value(BytesView key, std::size_t offset = 0,
+                                    std::size_t count = Bytes::npos) const;
+  std::optional<std::size_t> stored_length(BytesView key) const;
   // As Records::scan; but all keys in a bucket have its first position, and it is visited whole.
   // This and size() include expired keys.
   void scan(std::uint64_t from, const std::function<bool(RecordKey)>& visit) const;
@@ -76,7 +90,7 @@ class Keyspace {
   [[nodiscard]] bool put(std::span<const Pair> pairs);
   [[nodiscard]] bool append(BytesView key, BytesView suffix);
   bool erase(BytesView key, OldNodes old_nodes = OldNodes::kDiscard);
-  void clear();
+  void clear();  // No history is kept.
 
   std::uint64_t changes() const { return changes_; }  // It grows with each write to a key.
   void observe(WriteObserver* observer) { observer_ = observer; }  // Null ends it.
@@ -96,6 +110,18 @@ class Keyspace {
   void wake_readers(BytesView stream) const { tell(Write::kForReaders, stream); }
   const NodeStore& nodes() const { return trees_->nodes; }
   NodeStore& nodes() { return trees_->nodes; }
+
+  // --- The history of keys, which exists only once all buckets have moved.
+
+  bool keeps_history() const { return trees_ && !history().table().prefixes().empty(); }
+  // Returns null if the key has no history.
+  const KeptPrefix* history_of(BytesView key) const {
+    return keeps_history() ? history().covering(key) : nullptr;
+  }
+  const HistoryStore& history() const { return trees_->history; }
+  HistoryStore& history() { return trees_->history; }
+  void record_with(ChangeObserver* recorder) { recorder_ = recorder; }  // Null ends it.
+  void wake_watchers(BytesView prefix) const { tell(Write::kForWatchers, prefix); }
 
   // --- Deadlines, which need records.
 
@@ -130,8 +156,8 @@ class Keyspace {
   std::uint64_t watch(BytesView key);
   bool has_version(BytesView key, std::uint64_t version) const;
 
-  // It is a StorePart. Neither the time nor the count of versions ever goes back. The limit and
-  // the work factor outlast only an adoption, and a restore voids all versions.
+  // It is a StorePart. Neither the time nor the count of versions ever goes back. The limit, the
+  // work factor and the history outlast only an adoption, and a restore voids all versions.
   void continue_from(const Keyspace& live);
   Bytes lasting_state() const;
   void continue_after_restore(BytesView lasting, RulesOf kept);
@@ -168,6 +194,7 @@ class Keyspace {
     Deadlines deadlines;
     Records versions;
     NodeStore nodes;
+    HistoryStore history;
     std::uint64_t collections = 0;  // While there are none, no type has to be looked up.
   };
   Trees save() const { return *trees_; }
@@ -178,7 +205,7 @@ class Keyspace {
 
   // As in steward::StateMachine.
   void use_records(const Records& empty) {
-    trees_ = {empty, Deadlines(empty), empty, NodeStore(empty)};
+    trees_ = {empty, Deadlines(empty), empty, NodeStore(empty), HistoryStore(empty)};
   }
   bool uses_records() const { return trees_.has_value(); }
   std::vector<Records*> records_of_state();  // The values come first.
@@ -206,12 +233,14 @@ class Keyspace {
   bool erase_value(BytesView key, OldNodes old_nodes);
   void drop_collection(BytesView key, OldNodes old_nodes);
   Bytes counters_page() const;
+  void before_change(BytesView key, bool is_of_value = true) const;
   void note_write(Write write, BytesView key, BytesView value = {});
   void tell(Write write, BytesView key, BytesView value = {}) const {
     if (observer_ != nullptr) observer_->on_write(write, key, value);
   }
   bool load_limit(std::optional<BytesView> encoded);
   bool load_counters(std::optional<BytesView> encoded);
+  bool load_history(std::optional<BytesView> encoded);
 
   HashKey first_key_;
   HashKey hash_key_;
@@ -222,10 +251,12 @@ class Keyspace {
   UnixMs time_ = 0;
   std::uint64_t versions_given_ = 0;
   std::optional<Bytes> saved_counters_ = "";  // It is nullopt if they have to be saved in any case.
+  Bytes saved_history_;
   std::uint64_t changes_ = 0;
   std::optional<Trees> trees_;
   std::optional<Before> transaction_;
   WriteObserver* observer_ = nullptr;
+  ChangeObserver* recorder_ = nullptr;
   mutable OwnTime own_;  // It is no part of the state.
 };
 

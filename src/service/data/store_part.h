@@ -15,7 +15,10 @@ inline constexpr PageKey kScriptsPage = 4098;  // The pages before it are those 
 inline constexpr PageKey kSendersPage = kScriptsPage + 1;
 inline constexpr PageKey kAccessPage = kSendersPage + 1;
 inline constexpr PageKey kBrokerPage = kAccessPage + 1;  // One page for each follower comes next.
-inline constexpr std::size_t kRecordsOfMembers = 6;      // in records_of_state()
+inline constexpr PageKey kHistoryPage = 300'000;
+// These two are in records_of_state().
+inline constexpr std::size_t kRecordsOfMembers = 6;
+inline constexpr std::size_t kRecordsOfHistory = 7;
 
 // clang-format off
 template <class Part>

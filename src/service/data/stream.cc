@@ -73,6 +73,11 @@ void Stream::add(StreamId id, Fields fields) {
   set_counters({counters_.length + 1, counters_.entries_added + 1, id, counters_.last_deleted});
 }
 
+void Stream::replace(StreamId id, Fields fields) {
+  const bool is_new = cells_.put(key_of_entry(id), fields);
+  STEWARD_CHECK(!is_new);
+}
+
 bool Stream::erase(StreamId id) {
   if (!cells_.erase(key_of_entry(id))) return false;
   set_counters({counters_.length - 1, counters_.entries_added, counters_.last,

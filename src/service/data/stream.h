@@ -48,7 +48,8 @@ class Stream {
   std::uint64_t count_below(StreamId id) const;
   void walk(IdRange range, bool descends, const Visit& visit) const;
 
-  void add(StreamId id, Fields fields);  // The ID is above the last one.
+  void add(StreamId id, Fields fields);      // The ID is above the last one.
+  void replace(StreamId id, Fields fields);  // The entry exists.
   bool erase(StreamId id);
   void erase_oldest(std::uint64_t count);  // It takes logarithmic time.
 

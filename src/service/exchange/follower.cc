@@ -13,8 +13,6 @@ namespace {
 constexpr std::string_view kFellBehind =
     "LOST this subscriber has fallen behind the message log, or a snapshot was restored: subscribe "
     "again";
-constexpr std::string_view kStateReplaced =
-    "LOST an operator has adopted a regenerated state: read the state again";
 
 Bytes payload_of(const MessagesRequest& inner) {
   kv::Request request;

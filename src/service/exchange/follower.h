@@ -23,6 +23,9 @@
 
 namespace steward::kv {
 
+inline constexpr std::string_view kStateReplaced =
+    "LOST an operator has adopted a regenerated state: read the state again";
+
 class Follower {
  public:
   using Handle = std::uint64_t;  // of one local subscriber to one topic; never 0 or used twice

@@ -40,6 +40,9 @@ Registered refuse_all(const Registration& registration, std::string_view error) 
 }
 
 std::optional<std::string> why_forbidden(const Topic& topic, const Broker::Caller& caller) {
+  if (topic.kind() == Topic::HISTORY && !caller.version.has(Feature::kKeyHistory)) {
+    return std::string(kMalformedTopic);
+  }
   if (const auto error = check_topic(topic)) return std::string(*error);
   const auto refusal =
       check_permission(caller.rules.permit(caller.client, topic.login()), topic, caller.version);

@@ -26,12 +26,18 @@ std::uint64_t Publisher::publish(BytesView channel, BytesView value, Rules rules
 void Publisher::commit() {
   broker_.set_events(events_);
   broker_.append(messages_);
-  messages_.clear();
+  roll_back(0);
+}
+
+void Publisher::roll_back(std::size_t size) {
+  messages_.resize(size);
+  std::erase_if(woken_histories_, [size](const auto& woken) { return woken.second >= size; });
 }
 
 void Publisher::on_write(Write write, BytesView key, BytesView value) {
   if (write == Write::kPutCollection) wake_waiters(key, value);
   if (write == Write::kForReaders) wake_waiters(key, type_name(KeyType::kStream));
+  if (write == Write::kForWatchers) wake_watchers(key);
   if (events_.bits == 0 && !broker_.topics().has_prefixes()) return;
   switch (write) {
     case Write::kBeforeStore:
@@ -56,6 +62,7 @@ void Publisher::on_write(Write write, BytesView key, BytesView value) {
       if (event_.kind == Event::Kind::kPersist) notify('g', "persist", key);
       return;
     case Write::kForReaders:
+    case Write::kForWatchers:
       return;
     case Write::kClear:
       if (broker_.topics().has_prefixes()) add(Message::FLUSHED, {});
@@ -80,6 +87,12 @@ void Publisher::wake_waiters(BytesView key, BytesView new_type) {
   }
   probe<"awaited key becomes ready">();
   add(Message::READY, key).set_value(Bytes(new_type));
+}
+
+// One message is enough for a request, because a watcher reads all that it has missed.
+void Publisher::wake_watchers(BytesView prefix) {
+  if (!broker_.topics().is_history_awaited(prefix)) return;
+  if (woken_histories_.try_emplace(Bytes(prefix), size()).second) add(Message::RECORDED, prefix);
 }
 
 void Publisher::on_stored(Write write, BytesView key, BytesView value) {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string_view>
 #include <vector>
 
@@ -28,7 +29,7 @@ class Publisher final : private WriteObserver {
 
   // A script cannot change the setting, so the number of messages is its savepoint.
   std::size_t size() const { return messages_.size(); }
-  void roll_back(std::size_t size) { messages_.resize(size); }
+  void roll_back(std::size_t size);
   // Without this call, nothing reaches the broker.
   void commit();
 
@@ -39,6 +40,7 @@ class Publisher final : private WriteObserver {
     return event_.kind == Event::Kind::kCopy || event_.kind == Event::Kind::kRename;
   }
   void wake_waiters(BytesView key, BytesView new_type);
+  void wake_watchers(BytesView prefix);
   void on_stored(Write write, BytesView key, BytesView value);
   void on_erased(BytesView key);
   void on_expired(BytesView key);
@@ -51,6 +53,7 @@ class Publisher final : private WriteObserver {
   Event event_{Event::Kind::kNone};  // It is from the row of the running command.
   Bytes renamed_to_;
   std::vector<Message> messages_;
+  std::map<Bytes, std::size_t> woken_histories_;  // the index of the message, by prefix
 };
 
 }  // namespace steward::kv

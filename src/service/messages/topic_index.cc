@@ -52,7 +52,7 @@ bool matches_wild(BytesView part, BytesView rest, std::uint64_t& work) {
 
 void TopicIndex::add(const Topic& topic, Ref ref, std::uint64_t counted) {
   if (topic.kind() == Topic::PREFIX) prefixes_.insert(ref);
-  if (topic.kind() == Topic::KEY) awaited_.insert(ref);
+  if (topic.kind() == Topic::KEY || topic.kind() == Topic::HISTORY) awaited_.insert(ref);
   if (can_match_notifications(topic)) notified_.insert(ref);
   Node& node = of(topic.kind())[Bytes(beginning_of(topic))];
   if (is_plain(topic)) {
@@ -135,8 +135,8 @@ std::vector<std::uint64_t> TopicIndex::matches(Slot follower, const Message& mes
     find_beginning(of(Topic::PATTERN), message.name(), work, collect);
   } else if (kind == Message::PUT || kind == Message::DELETED) {
     find_beginning(of(Topic::PREFIX), message.name(), work, collect);
-  } else if (kind == Message::READY) {
-    collect_exact(of(Topic::KEY));
+  } else if (kind == Message::READY || kind == Message::RECORDED) {
+    collect_exact(of(kind == Message::READY ? Topic::KEY : Topic::HISTORY));
   } else if (kind == Message::REPLACED) {
     collect_all(prefixes_);
     collect_all(awaited_);

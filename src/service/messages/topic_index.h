@@ -31,6 +31,7 @@ class TopicIndex {
   bool wants_key(BytesView key) const;
   bool has_prefixes() const { return !prefixes_.empty(); }
   bool is_awaited(BytesView key) const { return of(Topic::KEY).contains(key); }
+  bool is_history_awaited(BytesView prefix) const { return of(Topic::HISTORY).contains(prefix); }
   bool has_awaited_keys() const { return !awaited_.empty(); }
   bool wants_notifications() const { return !notified_.empty(); }
 

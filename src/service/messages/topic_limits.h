@@ -19,6 +19,7 @@ inline constexpr std::size_t kMaxChannelBytes = limits::kMaxKeyBytes + 16;
 // Every write may have to be compared with this many beginnings of its key.
 inline constexpr std::size_t kMaxPatternBytes = 256;
 
+inline constexpr std::string_view kMalformedTopic = "ERR malformed request";
 inline constexpr std::string_view kChannelTooLong = "ERR channel exceeds 1040 bytes";
 inline constexpr std::string_view kSubscriptionRevoked =
     "NOPERM the permission for this subscription has been revoked";
@@ -31,7 +32,7 @@ inline bool is_wanted(const Subscription& one) { return one.subscribers() > 0 ||
 inline std::optional<std::string_view> check_topic(const Topic& topic) {
   if (!Topic::Kind_IsValid(topic.kind()) || topic.login().user().size() > limits::kMaxUserBytes ||
       topic.login().credential().size() > limits::kMaxUserBytes) {
-    return "ERR malformed request";
+    return kMalformedTopic;
   }
   const bool is_exact = topic.kind() == Topic::CHANNEL || topic.kind() == Topic::KEY;
   if (!is_exact && topic.name().size() > kMaxPatternBytes) {
@@ -44,6 +45,7 @@ inline std::optional<std::string_view> check_topic(const Topic& topic) {
 inline std::optional<Refusal> check_permission(const Permit& permit, const Topic& topic,
                                                Rules version) {
   if (topic.kind() == Topic::KEY) return permit.check_wait(topic.name(), version);
+  if (topic.kind() == Topic::HISTORY) return permit.check_wait_for_history(topic.name());
   if (topic.kind() == Topic::PREFIX) return permit.check_watch(topic.name());
   if (topic.kind() == Topic::PATTERN) return permit.check_psubscribe(topic.name());
   return permit.check_subscribe(topic.name());

@@ -1,5 +1,6 @@
 #include "service/request/checked_command.h"
 
+#include "service/request/history_stream.h"
 #include "service/request/reply.h"
 #include "service/request/stream_read.h"
 #include "service/request/words.h"
@@ -61,6 +62,11 @@ CheckedCommand::CheckedCommand(const CommandSpec& spec, const Command& command, 
     const StreamRead read = StreamRead::parse(spec, command);
     first_movable_key_ = read.first_key;
     movable_keys_ = read.keys;
+  }
+  if (spec.type == KeyType::kStream && !spec.writes()) {
+    for_each_key([this](const Bytes& key, const Use& /*use*/) {
+      if (prefix_of_history_stream(key)) form_.past = Past::kStream;
+    });
   }
   if (spec.refine != nullptr) spec.refine(command, rules, form_);
 }

@@ -174,6 +174,17 @@ struct Help {
   std::string_view summary;
 };
 
+// What a command uses of the history of keys. The graph executes updates again without a history,
+// so scripts may use none of it, and such a read is not kept.
+enum class Past : std::uint8_t {
+  kNothing,
+  kRevision,
+  kRevisionToDelete,
+  kNames,    // It lists the keys that begin with Form::searched_prefix.
+  kEntries,  // They show old values of any type.
+  kStream,   // It has the entries of all keys, and so lists them too.
+};
+
 // The facts that can depend on a command's arguments. They begin as its row states them.
 struct Form {
   Use of_first_key;
@@ -182,6 +193,7 @@ struct Form {
   bool is_newer = false;  // The first cluster version lacks the command, or one of these options.
   bool affects_all_keys = false;          // It needs the permission to write every key.
   std::string_view searched_prefix = {};  // Every key that a search can return begins with it.
+  Past past = Past::kNothing;
 };
 
 // These are called only with a number of arguments that the row accepts.

@@ -30,7 +30,10 @@ enum class Limit : std::uint8_t {
   kPatternTooLarge,
   kReplyTooLarge,
   kSearchTooLong,
-  kTooManyMembers
+  kTooManyMembers,
+  kFullShareOfHistory,
+  kHistoryIsKept,
+  kTooMuchToRecord
 };
 
 inline constexpr std::string_view kSyntaxError = "ERR syntax error";
@@ -53,5 +56,13 @@ inline constexpr std::string_view kNotAFloat = "ERR value is not a valid float";
 inline constexpr std::string_view kTooManyWatched = "ERR a connection can watch at most 1024 keys";
 inline constexpr std::string_view kOutOfMemory =
     "OOM command not allowed when used memory > 'maxmemory'.";
+inline constexpr std::string_view kFullShareOfHistory =
+    "OOM this user has filled its quota in the history of this key, and can only remove data until "
+    "old entries leave or an operator raises the quota with `steward history set`";
+inline constexpr std::string_view kHistoryIsKept =
+    "ERR some keys have a history, which could not record a flush: delete them by name, or have an "
+    "operator run `steward history remove`";
+inline constexpr std::string_view kTooMuchToRecord =
+    "ERR too much to record in the history at once: change fewer keys with one command or script";
 
 }  // namespace steward::kv

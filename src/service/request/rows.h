@@ -38,6 +38,7 @@ inline constexpr Use kOverwrites{Effect::kOverwrites, {.write = true}, "OW updat
 // The graph counts the target of a stored result as read.
 inline constexpr Use kStores{Effect::kUpdates, {.write = true}, "OW update"};
 inline constexpr Use kDeletes{Effect::kDeletes, {.write = true}, "RM delete"};
+inline constexpr Use kDeletesOnCondition{Effect::kUpdates, kReadAndWrite, "RM delete"};
 
 constexpr Use pops(End end) {
   return {kPops.effect, kPops.needs, kPops.shown, Declines::kNever, end};

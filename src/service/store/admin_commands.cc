@@ -1,9 +1,12 @@
 #include "service/store/admin_commands.h"
 
 #include <string>
+#include <utility>
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "service/history/history_orders.h"
+#include "service/messages/publisher.h"
 #include "service/messages/topic_limits.h"
 #include "service/request/reply.h"
 #include "service/store/parsed_request.h"
@@ -22,6 +25,8 @@ bool AdminCommands::update(const Request& request, StoreParts& parts) {
     update_messages(request.messages(), *parts.broker, parts.keys.time());
   } else if (request.has_work_factor() && caller_.version.has(Feature::kRaisedWorkBudgets)) {
     set_work_factor(request.work_factor(), parts.keys);
+  } else if (request.has_history_order() && caller_.version.has(Feature::kKeyHistory)) {
+    edit_history(request.history_order(), parts);
   } else {
     return false;
   }
@@ -100,6 +105,19 @@ void AdminCommands::show_rules() {
   caller_.work = kMaxRequestWork;
   const RuleSet shown = caller_.rules.shown_to(caller_.client, caller_.is_operator);
   response_.set_rules(shown.SerializeAsString());
+}
+
+void AdminCommands::edit_history(const Bytes& encoded, StoreParts& parts) {
+  if (!caller_.is_operator) return fail("NOPERM only operators manage the history of keys");
+  HistoryOrder order;
+  if (!order.ParseFromString(encoded)) return fail(kMalformedRequest);
+  Publisher publisher(parts.keys, *parts.broker);
+  auto words = follow_history_order(parts.keys, order, caller_.client);
+  if (!words) return fail("ERR " + words.error().message);
+  publisher.commit();
+  if (!words->empty()) change_ = *std::move(words);
+  caller_.work = kMaxRequestWork;
+  response_.set_history(report_history(parts.keys).SerializeAsString());
 }
 
 void AdminCommands::update_messages(const Bytes& encoded, Broker& broker, UnixMs now) {

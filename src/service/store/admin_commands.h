@@ -1,6 +1,6 @@
 // Serves a request that has no Redis commands, and instead changes or shows the memory limit, the
-// work factor, the allowed scripts, the access rules or the message log and its followers. One
-// thread.
+// work factor, the allowed scripts, the access rules, the history of keys, or the message log and
+// its followers. One thread.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,7 @@ class AdminCommands {
   void allow_scripts(const Bytes& encoded, ScriptStore& scripts);
   void edit_rules(const Bytes& encoded, StoreParts& parts);
   void show_rules();
+  void edit_history(const Bytes& encoded, StoreParts& parts);
   void update_messages(const Bytes& encoded, Broker& broker, UnixMs now);
   void read_messages(const Bytes& encoded, const Broker& broker);
   void fail(std::string_view error);

@@ -167,6 +167,7 @@ bool is_kept(const CheckedRequest& checked, const RequestTrace& trace, std::size
     return !reply.has_error();
   }
   if (command.writes() && form.is_newer) return trace.has_changed.at(index);
+  if (form.past != Past::kNothing) return false;
   if (command.spec().searches() || command.spec().work == Work::kRandomRead) return false;
   return !reply.has_error() && !(checked.rules.has(Feature::kDeclinedWritesIgnored) &&
                                  was_declined(form.of_first_key.declines, reply));
@@ -235,6 +236,9 @@ audit::Touched named_footprint(const Keyspace& map, const CheckedRequest& checke
     if (!command.is_valid()) continue;
     const CommandSpec& spec = command.spec();
     if (spec.feature == Feature::kMessageLog) continue;  // These touch no key.
+    if (command.form().past == Past::kEntries || command.form().past == Past::kStream) {
+      touched.reads.push_back({0, Bytes(audit::kEveryUpdate)});
+    }
     names_members |= spec.names_members();
     touched.runs_scripts |= spec.runs_script();
     touched.may_delete_any |= spec.writes() && command.form().is_newer;

@@ -7,6 +7,8 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "service/access/refusals.h"
+#include "service/history/change_recorder.h"
+#include "service/history/history_upkeep.h"
 #include "service/messages/publisher.h"
 #include "service/request/reply.h"
 #include "service/store/admin_commands.h"
@@ -95,6 +97,7 @@ void KvStore::run_commands(const Author& author, const CheckedRequest& checked, 
   setting.permit = trace_.permit = permit_for(author.client, request);
   setting.work_factor = trace_.work_factor = keys().work_factor();
   setting.refusals = &refusals;
+  if (keys().keeps_history()) setting.writer = writer_of(author, request);
   if (parts_.broker) setting.publisher = &publisher.emplace(keys(), *parts_.broker);
   // A read-only client changes no state. It runs no scripts, so it cannot observe the order.
   if (heeds_own_time(request, rules_) && request.sender() != 0 && access == Access::kReadWrite) {
@@ -236,6 +239,15 @@ BytesView KvStore::name_of(BytesView client) const {
   return found == names_.end() ? client : found->second;
 }
 
+// A request with a login that is not valid may run no command, so it cannot invent a user.
+Writer KvStore::writer_of(const Author& author, const Request& request) const {
+  Login login;
+  if (!login.ParseFromString(request.login()) || login.key_only()) {
+    return {.client = name_of(author.client), .is_operator = author.is_operator};
+  }
+  return {name_of(author.client), login.user().empty() ? Bytes(kDefaultUser) : login.user()};
+}
+
 Broker::Caller KvStore::as_caller(BytesView client) const {
   return {name_of(client), parts_.access, cost_.work, refusals_, rules_};
 }
@@ -260,8 +272,13 @@ std::uint64_t KvStore::signal(wire::Signal which) const {
 // --- deadlines
 
 void KvStore::advance_time(UnixMs now) {
+  const UnixMs before = time();
   keys().advance_time(now);
-  if (parts_.broker) parts_.broker->advance_time(keys().time());
+  if (parts_.broker) parts_.broker->advance_time(time());
+  if (!keys().keeps_history()) return;
+  Publisher publisher(keys(), *parts_.broker);
+  note_time_in_history(keys(), before);
+  publisher.commit();
 }
 
 std::optional<UnixMs> KvStore::next_expiry(UnixMs after) const {
@@ -273,18 +290,27 @@ std::optional<UnixMs> KvStore::next_expiry(UnixMs after) const {
 
 std::vector<audit::Expired> KvStore::take_expired(std::size_t most) {
   std::vector<audit::Expired> removed;
-  if (has_garbage()) keys().nodes().free_garbage(most);
+  if (!keys().uses_records()) return removed;
+  keys().nodes().free_garbage(most);
+  keep_up_history(keys());
   if (!keys().has_deadlines()) return removed;
   Publisher publisher(keys(), *parts_.broker);
   for (const Bytes& key : keys().deadlines().expired(keys().time(), most)) {
-    probe<"expired key removed">();
-    const std::uint64_t first = parts_.broker->end();
-    const std::uint64_t tag = keys().remove(key);
-    publisher.commit();
-    removed.push_back({record_of(keys(), key), tag, {first, parts_.broker->end()}});
+    removed.push_back(remove_expired_key(key, publisher));
   }
   if (removed.size() > kRemovedEachBatch) probe<"added deadlines remove more expired keys">();
   return removed;
+}
+
+audit::Expired KvStore::remove_expired_key(const Bytes& key, Publisher& publisher) {
+  probe<"expired key removed">();
+  const std::uint64_t first = parts_.broker->end();
+  const Writer nobody;
+  ChangeRecorder recorder(keys(), nobody, nullptr);
+  const std::uint64_t tag = keys().remove(key);
+  recorder.commit();
+  publisher.commit();
+  return {record_of(keys(), key), tag, {first, parts_.broker->end()}};
 }
 
 std::size_t KvStore::earned_removals() const { return kRemovedForEachAdded * added_deadlines_; }
@@ -292,6 +318,9 @@ std::size_t KvStore::earned_removals() const { return kRemovedForEachAdded * add
 // --- restores
 
 std::optional<std::string> KvStore::why_not_empty() const {
+  if (size() == 0 && keys().keeps_history()) {
+    return "it keeps a history of keys, which a restore would erase: see `steward history remove`";
+  }
   if (size() == 0) return std::nullopt;
   return "its store holds " + std::to_string(size()) + (size() == 1 ? " key" : " keys");
 }
@@ -330,12 +359,14 @@ Result<RulesOf> KvStore::settle_rules(const std::map<PageKey, Bytes>& snapshot,
 
 Bytes KvStore::lasting_state() const {
   Bytes lasting;
+  append_u64(lasting, keys().uses_records() ? keys().history().table().used_numbers() : 0);
   for_each_part([&](const auto& part) { append_framed(lasting, part.lasting_state()); }, parts_);
   return lasting;
 }
 
 void KvStore::continue_after_restore(BytesView lasting, RulesOf kept) {
   ByteReader reader(lasting);
+  const std::uint64_t used_numbers = reader.u64();
   const auto go_on = [&]<class Part>(Part& part) {
     const BytesView own = reader.framed();
     part.continue_after_restore(own, kept);
@@ -346,6 +377,7 @@ void KvStore::continue_after_restore(BytesView lasting, RulesOf kept) {
   };
   for_each_part(go_on, parts_);
   STEWARD_CHECK(reader.at_end());
+  note_restore_in_history(keys(), used_numbers);
 }
 
 // --- the state
@@ -356,6 +388,7 @@ void KvStore::continue_from(const KvStore& live) {
   added_deadlines_ = live.added_deadlines_;
   names_ = live.names_;
   refusals_ = live.refusals_;
+  if (keys().keeps_history()) note_adoption_in_history(keys());
   if (rules_.has(Feature::kMessageLog)) {
     parts_.broker->note_adoption(live.keys().deadlines().lowest_rank(keys().time()), rules_);
   }
@@ -374,6 +407,7 @@ std::vector<Records*> KvStore::records_of_state() {
   // log, and keep the oldest version.
   if (rules_.has(Feature::kMessageLog)) all.push_back(&parts_.broker->records());
   if (rules_.has(Feature::kCollections)) all.push_back(&keys().nodes().records());
+  if (rules_.has(Feature::kKeyHistory)) all.push_back(&keys().history().nodes().records());
   return all;
 }
 
@@ -402,6 +436,8 @@ bool KvStore::fits_version(const Pages& pages) const {
     return false;
   }
   return std::all_of(pages.lower_bound(kAccessPage), pages.end(), [this](const auto& entry) {
+    static_assert(kHistoryPage > Broker::kEndOfPages);
+    if (entry.first == kHistoryPage) return rules_.has(Feature::kKeyHistory);
     if (rules_.has(Feature::kPermissions)) return entry.first < Broker::kEndOfPages;
     const std::optional<BytesView> page = entry.second;
     return !page && entry.first <= kBrokerPage;

@@ -66,7 +66,8 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
     return keys().has_deadlines() || next_sweep() || has_garbage();
   }
   bool has_garbage() const override {
-    return keys().uses_records() && keys().nodes().has_garbage();
+    return keys().uses_records() &&
+           (keys().nodes().has_garbage() || keys().history().needs_upkeep(time()));
   }
   std::optional<UnixMs> next_expiry(UnixMs after) const override;
 
@@ -126,6 +127,8 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
   Setting setting_for(const Request& request, Rules rules);
   Broker::Caller as_caller(BytesView client) const;
   void tell_settings(const Keyspace& map, Response& response) const;
+  audit::Expired remove_expired_key(const Bytes& key, Publisher& publisher);
+  Writer writer_of(const Author& author, const Request& request) const;
   BytesView name_of(BytesView client) const;
   Permit permit_for(BytesView client, const Request& request) const;
   std::optional<UnixMs> next_sweep() const {

@@ -310,7 +310,8 @@ TEST(CommandTable, RowsAreConsistent) {
   for (const CommandSpec& spec : commands()) {
     EXPECT_FALSE(std::holds_alternative<AnsweredByGateway>(spec.handler)) << spec.name;
     // Redis does not count the commands on scripts, WATCH and PUBLISH as writes.
-    const bool is_ordered = spec.flags.has(Flag::kNoScript) && spec.name != "pubsub";
+    const bool is_ordered = spec.flags.has(Flag::kNoScript) && spec.name != "pubsub" &&
+                            spec.feature != Feature::kKeyHistory;
     EXPECT_EQ(spec.flags.has(Flag::kWrite) || is_ordered || spec.name == "publish", spec.writes())
         << spec.name;
     EXPECT_FALSE(spec.writes() && std::holds_alternative<ReadHandler>(spec.handler)) << spec.name;

@@ -9,6 +9,7 @@
 
 #include "common/probe.h"
 #include "service/access/refusals.h"
+#include "service/commands/recorded_write.h"
 #include "service/commands/request_trace.h"
 #include "service/request/reply.h"
 #include "service/request/watch.h"
@@ -172,10 +173,11 @@ class Runner {
 
   // Returns false if the command draws on a budget that is spent.
   bool admit(const CheckedCommand& command) {
-    is_metered_ = command.is_valid() && command.spec().is_metered();
+    const bool is_recorded = needs_recording(map_, command);
+    is_metered_ = is_recorded || (command.is_valid() && command.spec().is_metered());
     if (!command.is_valid()) return true;
     // The attempts that fail for a spent budget are bounded too.
-    if (command.spec().is_on_collections())
+    if (command.spec().is_on_collections() || (is_recorded && !command.spec().is_metered()))
       return budget_.spent + work_ < 2 * most_collection_work();
     if (command.spec().runs_script() && setting_.trace != nullptr &&
         setting_.trace->source_bytes > kMaxKeptSourceBytes) {
@@ -286,10 +288,9 @@ class Runner {
     run_write(map_, call, reply);
     if (call.checked.spec().work == Work::kRandomPop && map_.changes() != changes) ++random_pops_;
     if (call.limit_met == Limit::kTooManyMembers) return after_too_many_members(call);
-    const bool is_too_large = call.limit_met == Limit::kValueTooLarge ||
-                              call.limit_met == Limit::kPageFull ||
-                              call.limit_met == Limit::kStillMoving;
-    return is_whole_ && is_too_large ? Outcome::kNoRoomInStore : Outcome::kDone;
+    // Whether a transaction fits into maxmemory is judged at its end.
+    const bool has_failed = call.limit_met && call.limit_met != Limit::kOutOfMemory;
+    return is_whole_ && has_failed ? Outcome::kNoRoomInStore : Outcome::kDone;
   }
 
   // The last command was not done. It either gets an error, or the request ends before it.

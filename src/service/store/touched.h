@@ -23,6 +23,10 @@ struct RecordId {
   auto operator<=>(const RecordId&) const = default;
 };
 
+// A history shows what any earlier update has done, so its reader reads the record with this name.
+// The name of a key begins with another letter.
+inline constexpr BytesView kEveryUpdate = "*";
+
 // How a request uses a record of which it names members. A long name is given by its digest.
 struct MemberUse {
   std::set<Bytes> reads;

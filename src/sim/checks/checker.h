@@ -60,6 +60,7 @@ class Checker {
   }
   void compare_with(NaiveStore& model) { reference_->compare_with(model); }
   void compare_with(CollectionCheck& check) { reference_->compare_with(check); }
+  void compare_with(HistoryCheck& check) { reference_->compare_with(check); }
   void count_clocks_as(const ClusterConfig& config) { config_ = config; }  // that of its epoch
 
   // From now on a Byzantine server.

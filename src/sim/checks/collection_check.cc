@@ -4,6 +4,7 @@
 
 #include "common/probe.h"
 #include "service/request/reply.h"
+#include "sim/checks/history_check.h"
 #include "sim/workloads/collection_commands.h"
 
 namespace steward::sim {
@@ -19,6 +20,7 @@ bool is_put_off(BytesView error, const kv::KvStore& store) {
 
 bool is_about_collections(const kv::Request& request) {
   if (request.commands().empty() || request.commands(0).args_size() < 2) return false;
+  if (reads_history_stream(request)) return false;
   // A gateway looks before it pops.
   const Bytes& name = request.commands(0).args(0);
   if (name == "exists" || name == "llen" || name == "zcard") return false;
@@ -97,7 +99,7 @@ void CollectionCheck::check_growth(const kv::KvStore& store, std::uint64_t used_
   if (steps_.size() != 1 || !store.rules().has(Feature::kUnchargedRebuilds)) return;
   const CommandWords& command = steps_.front().command;
   const bool removes = command[0].starts_with("ZREM") || command[0] == "ZPOPMIN";
-  if (removes && store.memory().used > used_before && store.has_garbage()) {
+  if (removes && store.memory().used > used_before && store.keys().nodes().has_garbage()) {
     violation(abridged(command) + " makes the store larger, although it could free garbage");
   }
 }

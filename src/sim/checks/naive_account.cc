@@ -8,6 +8,7 @@
 #include "common/probe.h"
 #include "crypto/sha256.h"
 #include "service/request/watch.h"
+#include "sim/checks/history_check.h"
 #include "sim/checks/naive_store.h"
 
 namespace steward::sim {
@@ -25,7 +26,8 @@ std::optional<kv::Request> as_plain(BytesView payload) {
   if (request.commands().empty()) {
     const bool is_order = request.has_new_maxmemory() || request.has_script_order() ||
                           request.has_rules_order() || request.has_messages() ||
-                          request.wants_memory() || request.has_work_factor();
+                          request.wants_memory() || request.has_work_factor() ||
+                          request.has_history_order();
     return is_order ? std::optional(request) : std::nullopt;
   }
   const auto& words = request.commands(0).args();
@@ -94,6 +96,7 @@ Bytes NaiveAccount::run_in_store(const Author& author, BytesView payload) {
     collections_->executed(payload, result, *store_);
     collections_->check_growth(*store_, used_before);
   }
+  if (history_ != nullptr) history_->executed(author.client, payload, result);
   if (model_ == nullptr) return result;
   model_->executed(author.client, payload, result, store_->time(), store_->rules());
   model_->log_ends_at(store_->signal(wire::Signal::kMessages));
@@ -102,15 +105,16 @@ Bytes NaiveAccount::run_in_store(const Author& author, BytesView payload) {
 
 void NaiveAccount::advance_time(UnixMs now) {
   store_->advance_time(now);
+  if (history_ != nullptr) history_->advance_time(store_->time());
   if (collections_ != nullptr) collections_->follow(*store_);
 }
 
 void NaiveAccount::remove_expired() {
   for (const auto& one : store_->take_expired(kRemovedEachBatch + store_->earned_removals())) {
     members_.forget(one.record.key);
-    if (model_ == nullptr) continue;
-    model_->expired(one.record.key, store_->time());
-    if (is_kept_) name_sources(one.messages, writers_of({one.record.key}));
+    if (history_ != nullptr) history_->expired(one.record.key);
+    if (model_ != nullptr) model_->expired(one.record.key, store_->time());
+    if (is_kept_ && !one.messages.empty()) name_sources(one.messages, writers_of({one.record.key}));
   }
   if (has_garbage()) probe<"garbage outlasts a batch">();
   if (collections_ != nullptr) collections_->follow(*store_);
@@ -194,6 +198,7 @@ void NaiveAccount::execute(const Author& author, const audit::Request& request,
   response.set_service(effect.result);
   if (effect.writes.empty() && store_->last_messages().empty()) {
     for (const std::uint64_t update : read) *response.add_read() = dependency(update);
+    if (reads_history_stream(inner)) response.set_read_before(first_ + updates_.size());
     return;
   }
   Update update;
@@ -284,6 +289,7 @@ NaiveAccount::Effect NaiveAccount::apply_to_store(const Author& author,
   }
   if (collections_ != nullptr) effect.steps = collections_->steps();
   NaiveMembers::add_keys(effect.steps, effect.reads, effect.writes);
+  if (history_ != nullptr) history_->add_keys(effect.reads, effect.writes);
   const audit::Touched scripts = store_->touched_by_scripts();
   for (const audit::RecordId& record : scripts.reads) effect.reads.insert(record.key);
   for (const audit::RecordId& record : scripts.writes) effect.writes.insert(record.key);

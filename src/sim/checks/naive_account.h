@@ -19,6 +19,7 @@
 
 namespace steward::sim {
 
+class HistoryCheck;
 class NaiveStore;
 
 class NaiveAccount final : public StateMachine, public BuiltInService {
@@ -50,6 +51,7 @@ class NaiveAccount final : public StateMachine, public BuiltInService {
   kv::KvStore& store() { return *store_; }
   void compare_with(NaiveStore& model) { model_ = &model; }
   void compare_with(CollectionCheck& check) { collections_ = &check; }  // No adoption may follow.
+  void compare_with(HistoryCheck& check) { history_ = &check; }         // The same holds here.
   bool has_writes() const { return is_kept_ && first_ + updates_.size() > 0; }
 
   bool is_kept() const { return is_kept_; }
@@ -100,6 +102,7 @@ class NaiveAccount final : public StateMachine, public BuiltInService {
   std::unique_ptr<kv::KvStore> store_ = new_store();
   NaiveStore* model_ = nullptr;
   CollectionCheck* collections_ = nullptr;
+  HistoryCheck* history_ = nullptr;
   bool is_kept_;
   bool was_refused_ = false;  // The last request has not reached the store.
   std::uint32_t start_epoch_ = 0;

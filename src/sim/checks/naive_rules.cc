@@ -70,7 +70,8 @@ bool NaiveRules::allows(const Asker& asker, const CommandWords& command) const {
 }
 
 bool NaiveRules::allows(const Asker& asker, const kv::Topic& topic) const {
-  if (topic.kind() == kv::Topic::KEY) return lets_read(asker, topic.name());
+  if (topic.kind() == kv::Topic::KEY || topic.kind() == kv::Topic::HISTORY)
+    return lets_read(asker, topic.name());
   if (topic.kind() == kv::Topic::PREFIX) {
     return allows(asker, CommandWords{"GET", topic.name() + "*"});
   }

@@ -7,6 +7,7 @@
 #include "common/probe.h"
 #include "crypto/sha256.h"
 #include "service/built_in.h"
+#include "sim/checks/history_check.h"
 #include "sim/checks/naive_account.h"
 #include "sim/checks/naive_store.h"
 #include "wire/epoch.pb.h"
@@ -63,6 +64,7 @@ void Reference::begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys) {
   pending_.clear();
   supported_.clear();
   turns_.clear();
+  if (history_ != nullptr) name_clients();
 }
 
 void Reference::set_accountability(bool is_kept, std::uint32_t epoch) {
@@ -72,16 +74,28 @@ void Reference::set_accountability(bool is_kept, std::uint32_t epoch) {
   restore_id_.clear();
 }
 
-// Only the clients of the first epoch get rules.
-void Reference::compare_with(NaiveStore& model) {
-  model_ = &model;
+// Rules and histories know clients by their names.
+void Reference::name_clients() {
   ClientNames names;
   for (std::size_t i = 0; i < keys_->clients.size(); ++i) {
     names.emplace(keys_->clients[i], keys_->client_name(i));
   }
-  auto& account = dynamic_cast<NaiveAccount&>(*service_);
-  account.store().name_clients(names);
-  account.compare_with(model);
+  dynamic_cast<NaiveAccount&>(*service_).store().name_clients(names);
+  if (history_ != nullptr) history_->name_clients(names);
+}
+
+// Only the clients of the first epoch get rules.
+void Reference::compare_with(NaiveStore& model) {
+  model_ = &model;
+  name_clients();
+  dynamic_cast<NaiveAccount&>(*service_).compare_with(model);
+}
+
+void Reference::compare_with(HistoryCheck& check) {
+  history_ = &check;
+  check.advance_time(dynamic_cast<NaiveAccount&>(*service_).store().time());
+  name_clients();
+  dynamic_cast<NaiveAccount&>(*service_).compare_with(check);
 }
 
 void Reference::compare_with(CollectionCheck& check) {
@@ -100,6 +114,7 @@ void Reference::end_batch() {
   if (rules_.has(Feature::kRecords) && service_->unmoved_bytes() > 0) {
     service_->move_to_records(kBytesMovedAfterBatch);
   }
+  if (history_ != nullptr) history_->end_batch(dynamic_cast<NaiveAccount&>(*service_).store());
 }
 
 bool Reference::has_deadlines() const { return built_in_of(*service_).has_deadlines(); }
@@ -260,6 +275,7 @@ void Reference::restore(bool takes_snapshots_rules) {
   if (model_ != nullptr) model_->restored(takes_snapshots_rules, rules_);
   if (model_ != nullptr) compare_with(*model_);
   if (collections_ != nullptr) compare_with(*collections_);
+  if (history_ != nullptr) compare_with(*history_);
   restore_id_.clear();
   is_new_ = false;
 }

@@ -20,6 +20,7 @@
 namespace steward::sim {
 
 class CollectionCheck;
+class HistoryCheck;
 class NaiveStore;
 
 class Reference {
@@ -34,6 +35,7 @@ class Reference {
   // The model hears of all that the key-value store executes from now on.
   void compare_with(NaiveStore& model);
   void compare_with(CollectionCheck& check);
+  void compare_with(HistoryCheck& check);
   void begin_batch();
   void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session, is
@@ -73,6 +75,7 @@ class Reference {
     std::size_t awaited_bytes(const std::optional<Bytes>& origin = {}) const;
   };
 
+  void name_clients();
   bool is_next_of_session(const wire::Update& update);
   void record(Sequence sequence, const wire::Update& update);
   void forget_acknowledged(const wire::Update& update);
@@ -93,6 +96,7 @@ class Reference {
   std::unique_ptr<StateMachine> service_;
   NaiveStore* model_ = nullptr;
   CollectionCheck* collections_ = nullptr;
+  HistoryCheck* history_ = nullptr;
   const state::ClientTable::Limits limits_;
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;

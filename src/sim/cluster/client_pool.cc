@@ -77,8 +77,9 @@ void ClientPool::add_gateways(const WorldOptions& options) {
     gateways_->add_moving(own, add_clients(site, workload), *options.patience_of_gateways);
   }
   if (options.has_collection_users) {
-    collection_users_ = std::make_unique<CollectionUsers>(
-        env_, Random(options.seed ^ kCollectionSeed), options.has_bursts_of_garbage);
+    collection_users_ =
+        std::make_unique<CollectionUsers>(env_, Random(options.seed ^ kCollectionSeed),
+                                          options.has_bursts_of_garbage, options.has_history_users);
     for (SiteId site = 0; site < sites; ++site) {
       collection_users_->add(gateways_->at(site));
     }

@@ -7,6 +7,13 @@
 
 namespace steward::sim {
 
+// An update takes longer to simulate in a large cluster.
+Duration CollectionSite::draw_pause(Random& random) const {
+  Duration longest = 300ms;
+  for (const SiteConfig& site : env.config.sites) longest += 30ms * site.members();
+  return random.between(20ms, longest * std::ssize(env.config.sites));
+}
+
 bool CollectionSite::is_settled_at(GatewayProcess& gateway) const {
   return gateway.has_passed_on(check.log_end()) && !gateway.awaits_cluster();
 }

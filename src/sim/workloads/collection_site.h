@@ -27,6 +27,8 @@ struct CollectionSite {
     return clients.are_asking() && env.checker.rules().has(Feature::kCollections);
   }
   bool has_streams() const { return env.checker.rules().has(Feature::kStreams); }
+  bool has_history() const { return env.checker.rules().has(Feature::kKeyHistory); }
+  Duration draw_pause(Random& random) const;  // between the requests of a writer
   // Whether the gateway has heard of all changes, and awaits nothing else.
   bool is_settled_at(GatewayProcess& gateway) const;
 

@@ -11,13 +11,15 @@
 
 namespace steward::sim {
 
-CollectionUsers::CollectionUsers(const Environment& environment, Random random, bool has_bursts)
+CollectionUsers::CollectionUsers(const Environment& environment, Random random, bool has_bursts,
+                                 bool has_history)
     : env_(environment),
       random_(random),
       owes_first_burst_(has_bursts),
       owes_late_cleanup_(has_bursts),
       check_([this](std::string what) { env_.checker.violation(std::move(what)); }) {
   env_.checker.compare_with(check_);
+  if (has_history) history_users_.emplace(env_, random_.fork());
 }
 
 // Each gateway has two workers and two consumers, so that they queue for a key.
@@ -32,6 +34,7 @@ void CollectionUsers::add(GatewayProcess& gateway) {
                             random_.fork(), site, [this] { return are_writers_quiet(); });
   }
   crews_.emplace_back(gateway, "crew" + std::to_string(crews_.size()), random_.fork(), site);
+  if (history_users_) history_users_->add(gateway, site);
 }
 
 bool CollectionUsers::are_writers_quiet() const {
@@ -41,16 +44,13 @@ bool CollectionUsers::are_writers_quiet() const {
 bool CollectionUsers::are_done() const {
   return are_writers_quiet() && std::ranges::none_of(workers_, &QueueWorker::is_connected) &&
          std::ranges::none_of(consumers_, &StreamConsumer::is_connected) &&
-         std::ranges::all_of(crews_, &WorkerCrew::is_idle);
+         std::ranges::all_of(crews_, &WorkerCrew::is_idle) &&
+         (!history_users_ || history_users_->are_idle());
 }
 
-// An update takes longer to simulate in a large cluster.
 void CollectionUsers::pause(Writer& writer) {
   writer.is_waiting = false;
-  Duration longest = 300ms;
-  for (const SiteConfig& site : env_.config.sites) longest += 30ms * site.members();
-  longest *= std::ssize(env_.config.sites);
-  env_.events.after(random_.between(20ms, longest), [this, &writer] { act(writer); });
+  env_.events.after(writer.site.draw_pause(random_), [this, &writer] { act(writer); });
 }
 
 void CollectionUsers::act(Writer& writer) {

@@ -5,11 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "sim/gateways/queue_worker.h"
 #include "sim/gateways/stream_consumer.h"
 #include "sim/gateways/worker_crew.h"
 #include "sim/workloads/collection_commands.h"
+#include "sim/workloads/history_users.h"
 
 namespace steward::sim {
 
@@ -17,7 +19,8 @@ class CollectionUsers {
  public:
   // With `has_bursts`, they leave much garbage once under load, and again with their last update,
   // which deletes all collections. They then also remove one long range of a sorted set.
-  CollectionUsers(const Environment& environment, Random random, bool has_bursts);
+  // With `has_history`, HistoryUsers join them.
+  CollectionUsers(const Environment& environment, Random random, bool has_bursts, bool has_history);
 
   // They ask for as long as the other users of its site do.
   void add(GatewayProcess& gateway);
@@ -54,6 +57,7 @@ class CollectionUsers {
   std::deque<QueueWorker> workers_;
   std::deque<StreamConsumer> consumers_;
   std::deque<WorkerCrew> crews_;
+  std::optional<HistoryUsers> history_users_;
 };
 
 }  // namespace steward::sim

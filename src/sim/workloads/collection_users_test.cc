@@ -51,6 +51,25 @@ TEST(CollectionUsers, ReachTheRarePathsAcrossARestartOfAllServers) {
   }
 }
 
+TEST(CollectionUsers, KeepAHistoryAcrossARestartOfAllServers) {
+  WorldOptions options;
+  options.has_history_users = true;
+  const auto world = world_with_collections(test_cluster(1, 3, LocalProtocol::kPaxos), options);
+  world->after(20s, [&world] {
+    for (ServerIndex i = 0; i < 3; ++i) world->inject(Crash{{0, i}});
+  });
+  world->after(21s, [&world] { world->heal(); });
+  (void)take_probe_counts();
+  expect_jobs_and_rest(*world);
+  const ProbeCounts probes = take_probe_counts();
+  for (const char* name :
+       {"entries of a history checked", "expiry recorded", "history trimmed", "value redacted",
+        "write meets another revision", "keys listed from an index",
+        "write refused for a full share of the history", "waiting watcher of a history is woken"}) {
+    EXPECT_GT(probes.at(name), 0U) << name;
+  }
+}
+
 TEST(CollectionUsers, BeginBesideMessagesAfterARaiseFromVersion7) {
   WorldOptions options;
   options.rules = 7;

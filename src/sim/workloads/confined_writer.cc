@@ -30,6 +30,7 @@ void draw_patterns(Random& random, kv::RuleEdit& edit) {
     edit.add_words("~*");
   } else {
     edit.add_words("~[^@]*");
+    edit.add_words("~%*");  // Only such a plain pattern grants a whole prefix, as a history needs.
     edit.add_words(any_word(random, {"~@a*", "~@a*", "%R~@a*", "~@a0"}));
     edit.add_words(any_word(random, {"~@b*", "%R~@b*", "%W~@b*", "%R~@*"}));
   }

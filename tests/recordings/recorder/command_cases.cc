@@ -195,6 +195,7 @@ std::vector<Case> cases_of_commands() {
       plain("inspections", {"SET a 1", "TOUCH a", "RANDOMKEY", "MEMORY USAGE a"},
             "EVAL_RO return(1) 0"),
       plain("stream", {"XADD x 1-1 f v"}, "TYPE x"),
+      plain("revision", {"SET a 1 IFREV 0"}, "HISTORY a"),
       plain("range of names", {"ZADD z 1 a 2 b 3 c 4 d 5 e", "ZREMRANGEBYLEX z [a [c"},
             "ZRANGE z 0 -1", Rules(8)),
       plain("large range",

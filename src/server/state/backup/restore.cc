@@ -185,8 +185,15 @@ Restore::Failure Restore::take(const wire::RestoreStep& step, Rules rules) {
 bool Restore::make_trees() {
   const std::size_t own = service_.records_of_state().size();
   if (2 * own + 1 > std::size_t{1} << kGroupBits) return false;
-  while (trees_.size() <= own) trees_.emplace_back(records::Tree(pages_.forest()));
+  // The last tree holds the pages, and stays the last.
+  while (trees_.size() <= own) {
+    trees_.emplace(trees_.end() - (trees_.empty() ? 0 : 1), records::Tree(pages_.forest()));
+  }
   return true;
+}
+
+void Restore::follow_raise() {
+  if (is_under_way() && !make_trees()) abandon();
 }
 
 bool Restore::put(const wire::RestoreRecord& record) {

@@ -37,6 +37,8 @@ class Restore {
   Bytes execute(BytesView step, std::uint64_t updates, Rules rules);
   // For the log of admin commands, if the last step has begun or ended a restore.
   std::optional<Bytes> take_order() { return std::exchange(order_, std::nullopt); }
+  // The service may have more collections of records under its new cluster version.
+  void follow_raise();
   // Ends a restore that is under way.
   void abandon();
   bool is_under_way() const { return state_.phase() == wire::RestoreProgress::UNDER_WAY; }

@@ -333,6 +333,19 @@ TEST_P(RestoreTest, Version7RefusesAfterAnyUpdateUntilItIsRaised) {
   expect_all_values(older);
 }
 
+TEST_P(RestoreTest, OutlastsARaiseThatGivesTheServiceMoreRecords) {
+  KvState older(3, GetParam(), Rules(9));
+  PageSet pages(older.pages.forest());
+  Execution other(older.make_service(), pages, KvState::make_keys(Rules(9)));
+  other.pages().flush();
+  for (; steps_.size() > 1; steps_.pop_front()) older.restore(steps_.front());
+  older.order(raise_to_newest());
+  copy_state(older, other, pages);
+  EXPECT_EQ(other.digest(), older.execution.digest());
+  EXPECT_EQ(older.restore(steps_.front()).phase(), RestoreProgress::DONE);
+  expect_all_values(older);
+}
+
 TEST_P(RestoreTest, HoldsBackClientsButNoChangeAndCanBeCancelled) {
   const Execution& execution = new_.execution;
   new_.restore(steps_.front());
