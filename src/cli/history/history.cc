@@ -138,7 +138,7 @@ Status show_history(StoreClient& store, const HistoryFlags& flags) {
   if (const auto current = ask_revision(store, key); !current) return current.error();
   std::uint64_t shown = 0;
   kv::StreamId last;
-  const Status read = read_changes(store, key, *before, [&](const KeyChange& change) {
+  Status read = read_changes(store, key, *before, [&](const KeyChange& change) {
     if (shown == flags.count && !flags.takes_all) {
       fmt::print("Earlier changes follow with --before {}, or --all.\n", last.text());
       return false;

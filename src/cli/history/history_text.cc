@@ -99,8 +99,7 @@ std::string describe_change(const KeyChange& change, bool is_full) {
   const auto latest = process::whole_number(field_text(entry, kv::entry_field::kLatest));
   const std::string time =
       describe_time(revision.ms) + (latest ? " to " + describe_time(*latest) : "");
-  const std::string head =
-      fmt::format("{}  {}  {}\n", revision.text(), time, describe_cause(entry));
+  std::string head = fmt::format("{}  {}  {}\n", revision.text(), time, describe_cause(entry));
   if (!entry.find(kv::entry_field::kKey)) return head;
   return fmt::format("{}{}  before: {}\n  after:  {}\n", head, describe_arguments(entry, is_full),
                      describe_side(entry, kv::entry_field::kOld, is_full),

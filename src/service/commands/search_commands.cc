@@ -253,24 +253,15 @@ bool is_out_of_work(const Keyspace& map, const Call& call, std::int64_t keys_see
 
 // Keys never change their position, and those of one cursor are returned together, so a full
 // iteration sees every key that stays.
-void run_scan(const Keyspace& map, const Call& call, Value& reply) {
-  const auto cursor = parse_cursor(call.command.args(1));
-  if (!cursor) return set_error(reply, kInvalidCursor);
-  ScanOptions options;
-  if (!parse_scan_options(call.command, Scanned::kKeys, options, reply)) {
-    if (options.has_long_pattern) call.meet(Limit::kPatternTooLarge, reply);
-    return;
-  }
-  Values& parts = *reply.mutable_array();
-  Value& next = *parts.add_values();
-  Values& keys = *parts.add_values()->mutable_array();
-  if (*cursor == 0 && scan_index(map, call, options, keys)) return next.set_bulk("0");
+// Returns the next cursor.
+std::uint64_t scan_store(const Keyspace& map, const Call& call, const ScanOptions& options,
+                         std::uint64_t cursor, Values& keys) {
   std::int64_t seen = 0;
   std::size_t bytes = 0;
   const auto enough = [&] {
     return is_out_of_work(map, call, seen) || seen >= options.count || bytes >= kScanBytes;
   };
-  const auto from = position_of(map, *cursor);
+  const auto from = position_of(map, cursor);
   Search search(map, options.pattern, call);
   const std::uint64_t end = end_of_filtered_scan(map, search, from.value_or(0));
   std::uint64_t last = 0;
@@ -294,7 +285,22 @@ void run_scan(const Keyspace& map, const Call& call, Value& reply) {
   search.charge_for_checks(std::min(map.size(), kKeysOfFilteredScan), Bytes(kUsualKeyBytes, 0));
   if (!map.uses_records() && enough())
     goes_on_at = ((last >> Keyspace::kBucketShift) + 1) % Keyspace::kBuckets;
-  next.set_bulk(std::to_string(goes_on_at));
+  return goes_on_at;
+}
+
+void run_scan(const Keyspace& map, const Call& call, Value& reply) {
+  const auto cursor = parse_cursor(call.command.args(1));
+  if (!cursor) return set_error(reply, kInvalidCursor);
+  ScanOptions options;
+  if (!parse_scan_options(call.command, Scanned::kKeys, options, reply)) {
+    if (options.has_long_pattern) call.meet(Limit::kPatternTooLarge, reply);
+    return;
+  }
+  Values& parts = *reply.mutable_array();
+  Value& next = *parts.add_values();
+  Values& keys = *parts.add_values()->mutable_array();
+  if (*cursor == 0 && scan_index(map, call, options, keys)) return next.set_bulk("0");
+  next.set_bulk(std::to_string(scan_store(map, call, options, *cursor, keys)));
 }
 
 void refine_scan(const Command& command, Rules /*rules*/, Form& form) {

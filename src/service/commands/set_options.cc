@@ -31,7 +31,13 @@ const Bytes* argument_after(const Command& command, int index) {
   return index + 1 < command.args_size() ? &command.args(index + 1) : nullptr;
 }
 
-// Returns how many arguments the option has taken, or 0 if it is wrong.
+// These two return how many arguments the option has taken, or 0 if it is wrong.
+int take_comparison(const Bytes* operand, const Bytes* SetOptions::*field, SetOptions& options) {
+  if (operand == nullptr || options.is_conditional()) return 0;
+  options.*field = operand;
+  return 2;
+}
+
 int take_set_option(BytesView word, const Bytes* operand, Rules rules, SetOptions& options) {
   const bool compares = options.compares();
   if (word == "nx" && !options.only_present && !compares) {
@@ -41,13 +47,9 @@ int take_set_option(BytesView word, const Bytes* operand, Rules rules, SetOption
   } else if (word == "get") {
     options.get = true;
   } else if (word == "ifeq" && rules.has(Feature::kConditionalWrites)) {
-    if (operand == nullptr || options.is_conditional()) return 0;
-    options.only_equal_to = operand;
-    return 2;
+    return take_comparison(operand, &SetOptions::only_equal_to, options);
   } else if (word == "ifrev" && rules.has(Feature::kKeyHistory)) {
-    if (operand == nullptr || options.is_conditional()) return 0;
-    options.only_at_revision = operand;
-    return 2;
+    return take_comparison(operand, &SetOptions::only_at_revision, options);
   } else if (word == "keepttl" && options.time == nullptr && rules.has(Feature::kExpiry)) {
     options.keeps_deadline = true;
   } else {
