@@ -39,6 +39,12 @@ struct GraphStart {
   std::uint64_t update = 0;  // No earlier graph has used this number or a later one.
 };
 
+struct TimeStep {
+  UnixMs now = 0;
+  // Updates with this agreed time or a later one may really have been executed as late as `now`.
+  UnixMs unsettled = now;
+};
+
 class BuiltInService {
  public:
   using Visit = std::function<void(Records&, std::uint64_t position)>;
@@ -69,7 +75,7 @@ class BuiltInService {
   // --- Deadlines (docs/protocols/time-and-scripts.md)
 
   // Called between updates. The service keeps the latest time as part of its state.
-  virtual void advance_time(UnixMs /*now*/) {}
+  virtual void advance_time(TimeStep /*step*/) {}
   // Called after each batch. It removes a part of what has expired, which is bounded by
   // kRemovedEachBatch and a multiple of what the batch has added.
   virtual void remove_expired() {}

@@ -246,7 +246,7 @@ TEST_F(CollectionUsers, ExpiredCollectionsLeaveNoMembers) {
     writer.expect_same("PEXPIRE " + key + " 20");
     on_gateway_thread([&] {
       ahead = std::max(ahead, wall_clock()) + 1000;
-      backend_.store().advance_time(ahead);
+      backend_.store().advance_time({ahead});
       backend_.store().remove_expired();
     });
     const Bytes expected = listener.redis.receive(0, "\nexpired\r\n");

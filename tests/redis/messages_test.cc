@@ -258,7 +258,7 @@ TEST_F(Messages, ExpiryNotifiesAsInRedis) {
   listener.expect_same("HELLO 3\nCONFIG SET notify-keyspace-events KEx\nPSUBSCRIBE __key*");
   twin().expect_same("SET lease 1 PX 20");
   on_gateway_thread([this] {
-    backend_.store().advance_time(wall_clock() + 1000);
+    backend_.store().advance_time({wall_clock() + 1000});
     backend_.store().remove_expired();
   });
   const Bytes expected = listener.redis.receive(0, "\nlease\r\n");

@@ -1,8 +1,12 @@
 // Agreed time in every composition: what it costs, how late it is, and what cannot stop it.
 
+#include <gmock/gmock.h>
+
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "service/request/history.pb.h"
 #include "sim/testing/world_case.h"
 
 namespace steward::sim {
@@ -18,18 +22,24 @@ class AgreedTime : public WorldCase, public testing::WithParamInterface<NamedClu
     world_->run_for(3s);
   }
 
+  kv::Value run(const std::vector<Bytes>& words) {
+    kv::Request request;
+    request.set_client_time_ms(1);
+    request.add_commands()->mutable_args()->Add(words.begin(), words.end());
+    std::optional<Bytes> answer;
+    world_->clients(1).submit(request.SerializeAsString(),
+                              [&](const Result<Bytes>& result) { answer = result.value(); });
+    while (!answer) world_->run_for(10ms);
+    kv::Response response;
+    EXPECT_TRUE(response.ParseFromString(*answer));
+    return response.values(0);
+  }
+
   // Returns the deadline as a true time.
   Duration set_key(const std::string& key, Duration time_to_live) {
     const Duration deadline = world_->now() + time_to_live;
-    kv::Request request;
-    request.set_client_time_ms(1);
     const UnixMs at = WallClocks::kStart + static_cast<UnixMs>(deadline / 1ms);
-    const std::vector<Bytes> words = {"SET", key, "", "PXAT", std::to_string(at)};
-    request.add_commands()->mutable_args()->Add(words.begin(), words.end());
-    bool is_answered = false;
-    world_->clients(1).submit(request.SerializeAsString(),
-                              [&](const Result<Bytes>& result) { is_answered = result.ok(); });
-    while (!is_answered) world_->run_for(10ms);
+    run({"SET", key, "", "PXAT", std::to_string(at)});
     return deadline;
   }
 
@@ -112,6 +122,31 @@ TEST_P(AgreedTime, ReportsDoNotPileUpWhileNothingIsOrdered) {
   ASSERT_TRUE(world_->settle(60s));
   world_->run_for(10s);
   EXPECT_LE(world_->checker().clock_reports() - before, 2 * world_->machines().size());
+}
+
+// The reports that wait through the stall are stale, and advance the time by small steps. A missing
+// key has a revision only while the entry of its removal is kept.
+TEST_P(AgreedTime, AnEntryOfAHistoryIsKeptForItsRetentionAfterAStall) {
+  WorldOptions options;
+  options.workload.has_windows = true;
+  start(options);
+  kv::HistoryOrder history;
+  history.mutable_add()->set_keep_ms(9000);
+  kv::Request request;
+  request.set_history_order(history.SerializeAsString());
+  wire::Update order;
+  order.set_payload(request.SerializeAsString());
+  give({0, 0}, *world_->keys().clients[0], 1, order);
+  world_->run_for(2s);
+  for (const Duration stall : {9s, 12s, 17s}) {
+    run({"SET", "key", "value"});
+    world_->run_for(12s);
+    for (SiteId site = 0; site < config_.sites.size(); ++site) world_->inject(CutSite{site, true});
+    world_->after(stall, [this] { world_->heal(); });
+    run({"DEL", "key"});
+    world_->run_for(3s);
+    EXPECT_THAT(run({"REVISION", "key"}).bulk(), testing::MatchesRegex("[1-9].*")) << stall / 1s;
+  }
 }
 
 TEST_P(AgreedTime, GoesOnAfterTheLossOfAnySite) {

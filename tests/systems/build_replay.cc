@@ -55,7 +55,7 @@ class Replay {
     kv::Command& command = *request.add_commands();
     for (const Bytes& word : words) command.add_args(word);
     store_.begin_batch();
-    store_.advance_time(now);
+    store_.advance_time({now});
     Bytes response = store_.apply_from({"gateway", {}}, request.SerializeAsString());
     work_ += store_.cost_.work;
     store_.remove_expired();

@@ -76,13 +76,17 @@ Status await_index(StoreClient& store, Result<kv::KeptPrefix> kept) {
   return kept ? Status() : kept.error();
 }
 
-Status begin_history(StoreClient& store, const HistoryFlags& flags) {
+Result<kv::KeptPrefix> order_retention(StoreClient& store, const HistoryFlags& flags, bool is_new) {
   const auto retention = retention_in(flags);
   if (!retention) return retention.error();
   kv::HistoryOrder order;
   order.set_name(flags.prefix);
-  *order.mutable_add() = *retention;
-  const auto kept = order_for_prefix(store, order);
+  *(is_new ? order.mutable_add() : order.mutable_set()) = *retention;
+  return order_for_prefix(store, order);
+}
+
+Status begin_history(StoreClient& store, const HistoryFlags& flags) {
+  const auto kept = order_retention(store, flags, true);
   if (!kept) return kept.error();
   if (flags.prefix.ends_with('*')) {
     process::remark("warning: a prefix is no pattern, so its * stands only for itself\n");
@@ -100,12 +104,7 @@ Status begin_history(StoreClient& store, const HistoryFlags& flags) {
 
 Status set_history(StoreClient& store, const HistoryFlags& flags) {
   if (flags.keep.empty() && flags.quota.empty()) return bad_input("give --keep, --quota or both");
-  const auto retention = retention_in(flags);
-  if (!retention) return retention.error();
-  kv::HistoryOrder order;
-  order.set_name(flags.prefix);
-  *order.mutable_set() = *retention;
-  const auto kept = order_for_prefix(store, order);
+  const auto kept = order_retention(store, flags, false);
   if (!kept) return kept.error();
   fmt::print("For {}, {}.\n", kv::shown_key(flags.prefix), describe_retention(*kept));
   return {};

@@ -36,7 +36,7 @@ TEST(Comparison, AKeyMayLeaveEitherSideOnlyByExpiry) {
   ImportRig rig;
   rig.source.text = resp({"SET a 1", "SET b 1 PXAT 4000000000000"});
   const Tally copied = *rig.copy();
-  rig.cluster.store.advance_time(4000000000001);
+  rig.cluster.store.advance_time({4000000000001});
   EXPECT_TRUE(compare_sides(rig.source, rig.target, copied));
   rig.source.text = resp({"SET a 1"});
   EXPECT_TRUE(fails_with(compare_sides(rig.source, rig.target, copied), "the same keys"));

@@ -41,7 +41,7 @@ class LaggingTime : public testing::Test {
       const auto request = connection_.advance();
       if (!request) continue;
       paused_ += request->pause;
-      if (paused_ >= lag) store_.advance_time(kDeadline + 1);
+      if (paused_ >= lag) store_.advance_time({kDeadline + 1});
       deliver(connection_, request);
     }
     return std::exchange(connection_.output(), {});
@@ -137,7 +137,7 @@ TEST_F(OvertakenTime, AWriteDoesNotGetTheTimeOfAnEarlierCommandThatWaits) {
   waiting.receive("INCR s\n");
   deliver(waiting, waiting.advance());
   waiting.receive(tell_later_time());
-  store_.advance_time(kDeadline + 1);
+  store_.advance_time({kDeadline + 1});
   while (waiting.has_backlog()) deliver(waiting, waiting.advance());
   EXPECT_EQ(waiting.output(), ":1\r\n+OK\r\n");
   deliver(slow_, script);

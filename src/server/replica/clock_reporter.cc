@@ -139,9 +139,10 @@ std::optional<verify::CheckedUpdate> ClockReporter::report(UnixMs clock) {
   box_.count(state::counters::kClockReports);
   wire::Update update = wire::clock_report(key_, session, timestamp, clock);
   if (owes_raise()) update.set_raise_rules(kNewestRules);
+  // The previous release must be able to check it if this server goes back.
+  if (execution_.rules().is(Rules::newest())) update.set_stamp_ms(execution_.clock().now());
   wire::SignedUpdate out;
   out.set_update(update.SerializeAsString());
-  // The previous release must be able to check it if this server goes back.
   out.set_signature(signer_->sign(wire::whole_update_statement(epoch_.domain, out.update())));
   return verify::CheckedUpdate{.client = key_,
                                .session = session,

@@ -53,31 +53,41 @@ ClockQuorums ClockQuorums::of(const ClusterConfig& config, const crypto::KeyDire
   return quorums;
 }
 
-void AgreedClock::report(const Bytes& server, UnixMs clock) {
-  readings_[server] = clock;
-  ++reports_;
-  has_changed_ = true;
-  std::map<Bytes, UnixMs> of_members;  // Servers of earlier epochs are forgotten.
+UnixMs AgreedClock::reached_by_quorum(UnixMs Reading::*time) const {
   std::vector<UnixMs> of_all;
   std::vector<UnixMs> of_sites;
   for (const ClockQuorums::Site& site : quorums_.sites) {
     std::vector<UnixMs> times;
     for (const Bytes& key : site.servers) {
-      times.push_back(reading_of(key));
-      if (times.back() > 0) of_members[key] = times.back();
+      const auto found = readings_.find(key);
+      times.push_back(found == readings_.end() ? 0 : found->second.*time);
     }
-    of_all.insert(of_all.end(), times.begin(), times.end());
+    of_all.append_range(times);
     of_sites.push_back(reached_by(site.needed, std::move(times)));
   }
-  readings_ = std::move(of_members);
-  const UnixMs reached = std::min(reached_by(quorums_.sites_needed, std::move(of_sites)),
-                                  reached_by(kLeastClocks, std::move(of_all)));
+  return std::min(reached_by(quorums_.sites_needed, std::move(of_sites)),
+                  reached_by(kLeastClocks, std::move(of_all)));
+}
+
+void AgreedClock::report(const Bytes& server, UnixMs clock, UnixMs stamp) {
+  readings_[server] = {clock, std::min(stamp, now_)};
+  ++reports_;
+  has_changed_ = true;
+  // Servers of earlier epochs are forgotten.
+  std::erase_if(readings_, [this](const auto& one) {
+    const auto lists = [&one](const auto& site) {
+      return std::ranges::contains(site.servers, one.first);
+    };
+    return one.second.clock == 0 || std::ranges::none_of(quorums_.sites, lists);
+  });
+  settled_ = std::max(settled_, reached_by_quorum(&Reading::stamp));
+  const UnixMs reached = reached_by_quorum(&Reading::clock);
   if (reached <= now_) return;
   probe<"agreed time advances">();
   now_ = reached;
   setters_.clear();
   for (const auto& [key, reading] : readings_) {
-    if (reading >= now_) setters_.insert(key);
+    if (reading.clock >= now_) setters_.insert(key);
   }
   if (!ticks_) return;
   if (first_tick_ == 0) first_tick_ = now_;
@@ -90,13 +100,13 @@ void AgreedClock::report(const Bytes& server, UnixMs clock) {
 // The readings may be hours old, and none of them must become the first tick.
 void AgreedClock::start_ticking() {
   if (std::exchange(ticks_, true)) return;
-  for (auto& [server, reading] : readings_) reading = std::min(reading, now_);
+  for (auto& [server, reading] : readings_) reading.clock = std::min(reading.clock, now_);
   has_changed_ = true;
 }
 
 UnixMs AgreedClock::reading_of(const Bytes& server) const {
   const auto found = readings_.find(server);
-  return found == readings_.end() ? 0 : found->second;
+  return found == readings_.end() ? 0 : found->second.clock;
 }
 
 PageChanges AgreedClock::collect() {
@@ -106,10 +116,12 @@ PageChanges AgreedClock::collect() {
   page.set_reports(reports_);
   page.set_ticks(ticks_);
   page.set_first_tick_ms(first_tick_);
-  for (const auto& [server, clock] : readings_) {
+  page.set_settled_ms(settled_);
+  for (const auto& [server, last] : readings_) {
     wire::ClockReading& reading = *page.add_readings();
     reading.set_server(server);
-    reading.set_clock_ms(clock);
+    reading.set_clock_ms(last.clock);
+    reading.set_stamp_ms(last.stamp);
     reading.set_is_relied_on(setters_.contains(server));
   }
   return {{0, page.SerializeAsString()}};
@@ -120,13 +132,14 @@ bool AgreedClock::load(const std::map<PageKey, Bytes>& pages) {
   if (!pages.empty() && !page.ParseFromString(pages.begin()->second)) return false;
   has_changed_ = false;
   now_ = page.now_ms();
+  settled_ = page.settled_ms();
   readings_.clear();
   setters_.clear();
   reports_ = page.reports();
   ticks_ = page.ticks();
   first_tick_ = page.first_tick_ms();
   for (const wire::ClockReading& one : page.readings()) {
-    readings_[one.server()] = one.clock_ms();
+    readings_[one.server()] = {one.clock_ms(), one.stamp_ms()};
     if (one.is_relied_on()) setters_.insert(one.server());
   }
   return true;

@@ -33,11 +33,15 @@ class AgreedClock {
   explicit AgreedClock(ClockQuorums quorums = {}) : quorums_(std::move(quorums)) {}
 
   // A report replaces the server's last one, also if that was later, so a clock can be corrected.
-  void report(const Bytes& server, UnixMs clock);
+  // `stamp` is the agreed time that the server knew when it read its clock.
+  void report(const Bytes& server, UnixMs clock, UnixMs stamp = 0);
   // From now on the servers report every second (docs/protocols/windows.md#the-tick).
   void start_ticking();
 
   UnixMs now() const { return now_; }
+  // Whatever was executed at an earlier agreed time has really happened before now(). That need
+  // not hold for a later one, because reports that have waited through a stall are stale.
+  UnixMs settled() const { return settled_; }
   bool ticks() const { return ticks_; }
   // No client could know a later time before the first tick, so no window ends before this one.
   UnixMs earliest_stamp() const { return first_tick_ == 0 ? now_ : first_tick_; }
@@ -50,10 +54,18 @@ class AgreedClock {
   bool load(const std::map<PageKey, Bytes>& pages);
 
  private:
+  struct Reading {
+    UnixMs clock = 0;
+    UnixMs stamp = 0;
+  };
+
+  UnixMs reached_by_quorum(UnixMs Reading::*time) const;
+
   ClockQuorums quorums_;
-  std::map<Bytes, UnixMs> readings_;
+  std::map<Bytes, Reading> readings_;
   std::set<Bytes> setters_;
   UnixMs now_ = 0;
+  UnixMs settled_ = 0;
   UnixMs first_tick_ = 0;
   std::uint64_t reports_ = 0;
   bool ticks_ = false;

@@ -84,6 +84,20 @@ TEST(AgreedTime, NoStampCountsAsEarlierThanTheFirstTick) {
   EXPECT_EQ(loaded.earliest_stamp(), 5000U);
 }
 
+TEST(AgreedTime, IsSettledOnlyByReportsThatWereMadeAfterIt) {
+  AgreedClock clock = clock_of(1, 1, 4, 2);
+  for (const char* server : {"00", "01"}) clock.report(server, 1000);
+  for (const UnixMs stale : {2000U, 3000U, 4000U}) {
+    for (const char* server : {"00", "01"}) clock.report(server, stale, 1000);
+  }
+  clock.report("00", 9000, 8000);
+  EXPECT_EQ(clock.settled(), 1000U);
+  AgreedClock loaded = clock_of(1, 1, 4, 2);
+  ASSERT_TRUE(loaded.load({{0, clock.collect().at(0).value()}}));
+  loaded.report("01", 9000, 8000);
+  EXPECT_EQ(loaded.settled(), 4000U) << "No server can have known a later time.";
+}
+
 TEST(AgreedTime, OutlastsItsEpochWhoseServersDoNotCountInTheNext) {
   AgreedClock before = clock_of(2, 1, 1, 1);
   before.report("10", 9000);

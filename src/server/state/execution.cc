@@ -71,8 +71,9 @@ Bytes Execution::apply(const Sessions::Decision& decision) {
   const wire::Update& update = decision.update;
   if (keys_ != nullptr && is_clock_report(update, *keys_, rules())) {
     progress_.count_update();
-    clock_.report(update.client(), update.clock_ms());
-    runner_.advance_time(clock_.now());
+    const UnixMs unsettled = clock_.settled();
+    clock_.report(update.client(), update.clock_ms(), update.stamp_ms());
+    runner_.advance_time({clock_.now(), unsettled});
     return {};
   }
   const UpdateKind kind = kind_of(update);

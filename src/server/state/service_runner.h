@@ -27,7 +27,7 @@ class ServiceRunner {
   void begin_batch() { built_in_.begin_batch(); }
   // It returns the result of the update, and counts each of its requests as one update.
   Bytes execute(const wire::Update& update, BytesView signed_part, bool is_operator);
-  void advance_time(UnixMs now) { built_in_.advance_time(now); }
+  void advance_time(TimeStep step) { built_in_.advance_time(step); }
   void finish_batch();
 
   // `client` is the reader's public key. `is_batch` says that the payload is a client-side batch.

@@ -70,6 +70,7 @@ Status Verifier::check_clock_report(const wire::Update& update, BytesView encode
   }
   wire::Update usual =
       wire::clock_report(update.client(), update.session(), update.timestamp(), update.clock_ms());
+  usual.set_stamp_ms(update.stamp_ms());
   // Servers raise the version to that of their release. No release before 0.6 did so.
   constexpr Rules kFirstRaisedByServers(10);
   if (const Rules named(update.raise_rules());

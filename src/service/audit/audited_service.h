@@ -59,7 +59,7 @@ class AuditedService final : public StateMachine, public ReadOnlyClients, public
   std::uint64_t unmoved_bytes() const override;
   void move_to_records(std::uint64_t bytes) override;
 
-  void advance_time(UnixMs now) override { store().advance_time(now); }
+  void advance_time(TimeStep step) override { store().advance_time(step); }
   void remove_expired() override;
   bool has_deadlines() const override { return store().has_deadlines(); }
   bool has_garbage() const override { return store().has_garbage(); }

@@ -22,7 +22,7 @@ class LaterCommands : public AuditedServiceTest {
   }
 
   void pass_time(UnixMs now) {
-    service_->advance_time(time_ = now);
+    service_->advance_time({time_ = now});
     service_->remove_expired();
   }
   // The label of a write by a new user who has read only this key.
@@ -60,7 +60,7 @@ TEST_F(LaterCommands, RegenerationExecutesEachUpdateAtItsOwnTime) {
   run(ann_, {"SET", "lease", "ann", "PX", "100"});
   run(eve_, {"SET", "junk", ""});
   mark(MARK_CORRUPT_UPDATE, last_);
-  service_->advance_time(2050);
+  service_->advance_time({2050});
   adopt_clean_state();
   EXPECT_EQ(read(bob_, "n"), "1");
   EXPECT_EQ(run(bob_, {"PTTL", "lease"}), "50");
@@ -74,7 +74,7 @@ TEST_F(LaterCommands, ExpiredKeysOfScriptsPileUpNeitherInTheLiveNorInTheRegenera
   const Bytes script = "for i=1,ARGV[2] do redis.call('psetex',ARGV[1]..i,100,'') end";
   for (const char* prefix : {"a", "b", "c"}) {
     service_->begin_batch();
-    service_->advance_time(time_ += 200);
+    service_->advance_time({time_ += 200});
     run(ann_, {"EVAL", script, "0", prefix, std::to_string(kKeys)});
     service_->remove_expired();
     EXPECT_EQ(service_->size(), kKeys);

@@ -101,7 +101,7 @@ TEST_F(GuardedGraph, AnAdoptionTellsOfEachExpiryOnceAndNoWatchResumesAcrossIt) {
   constexpr std::size_t kJobs = kRemovedEachBatch + 100;
   for (std::size_t i = 0; i < kJobs; ++i) run(ann_, {"SET", std::to_string(i), "1", "PX", "5"});
   service_->begin_batch();
-  service_->advance_time(2000);
+  service_->advance_time({2000});
   service_->remove_expired();
   regenerate_without_junk();
   watch.run(*service_);
@@ -131,7 +131,7 @@ TEST_F(GuardedGraph, AReceiverDependsOnTheCauseOfItsMessage) {
   EXPECT_EQ(label_after_message(), Label::kSuspect);
   run(ann_, {"PUBLISH", "a", "y"});
   EXPECT_EQ(label_after_message(), Label::kNotAffected);
-  service_->advance_time(2000);
+  service_->advance_time({2000});
   service_->remove_expired();
   EXPECT_EQ(label_after_message(), Label::kSuspect);
 }

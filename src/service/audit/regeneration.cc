@@ -39,7 +39,7 @@ std::vector<Expired> State::remove_expired(std::size_t most, const Account& acco
 Bytes Executed::apply_to(State& state, const Account& account,
                          std::vector<Amendment>* amendments) const {
   if (context) {
-    state.service->advance_time(context->time);
+    state.service->advance_time({context->time});
     state.remove_expired(kRemovedForEachUpdate + payload.size() / kBytesOfShortestDeadline,
                          account);
   }

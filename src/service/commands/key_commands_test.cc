@@ -64,7 +64,7 @@ TEST_F(Inspections, ARandomKeyIsNeitherForbiddenNorExpiredNorOverdue) {
   expect_only("nil");
   run("operator", "SET own:a 1");
   expect_only("own:a");
-  store_.advance_time(5000);
+  store_.advance_time({5000});
   expect_only("own:a");
 }
 
@@ -75,7 +75,7 @@ TEST_F(Inspections, RandomKeyGivesUpAmongManyKeysWithoutSayingThatThereIsNone) {
   run("operator", "SET own:a 1 PXAT 4000");
   EXPECT_GT(draw_keys(100)["own:a"], 10);
   set_rule(true, "gateway", "allkeys");
-  store_.advance_time(5000);
+  store_.advance_time({5000});
   expect_only("ERR");
 }
 

@@ -123,10 +123,9 @@ TEST_F(KeyHistoryTest, EntriesLeaveByAgeAndGiveTheirRoomBack) {
 TEST_F(KeyHistoryTest, AnEntryOfAStaleTimeIsKeptFromTheNextTimeOn) {
   set_retention(8000);
   ask("SET c:a 1");
-  pass_time(100'000);
+  pass_time(100'000, 0);
   EXPECT_THAT(last_change("c:a"), ::testing::EndsWith("new 1 latest-ms 100000"));
   EXPECT_EQ(ask("XRANGE __history__:c: 1001 +"), "100000-4 event time-jump from-ms 1000");
-  pass_time(104'000);
   pass_time(107'999);
   EXPECT_EQ(report().entries(), 4U);
   pass_time(108'000);
@@ -136,10 +135,24 @@ TEST_F(KeyHistoryTest, AnEntryOfAStaleTimeIsKeptFromTheNextTimeOn) {
 TEST_F(KeyHistoryTest, AStaleTimeMayAdvanceByStepsBeforeItIsRight) {
   set_retention(8000);
   ask("SET c:a 1");
-  for (const UnixMs now : {2000U, 8000U, 9000U, 100'000U, 104'000U, 107'999U}) pass_time(now);
-  EXPECT_THAT(last_change("c:a"), ::testing::EndsWith("new 1 latest-ms 100000"));
-  pass_time(108'000);
+  for (UnixMs now = 2000; now <= 20'000; now += 1000) pass_time(now, 1000);
+  pass_time(27'999);
+  EXPECT_THAT(last_change("c:a"), ::testing::EndsWith("new 1 latest-ms 20000"));
+  pass_time(28'000);
   EXPECT_EQ(report().entries() + report().bytes(), 0U);
+  EXPECT_LT(records_of_history(), 2U);
+}
+
+TEST_F(KeyHistoryTest, AJumpOfTimeProlongsNoSettledEntryAndNeedsAnUnsettledOne) {
+  set_retention(50'000);
+  ask("SET c:a 1");
+  pass_time(4000);
+  ask("SET c:b 1");
+  pass_time(20'000, 2000);
+  pass_time(40'000, 20'000);
+  EXPECT_THAT(last_change("c:a"), ::testing::EndsWith("new 1"));
+  EXPECT_THAT(last_change("c:b"), ::testing::EndsWith("new 1 latest-ms 20000"));
+  EXPECT_EQ(ask("XRANGE __history__:c: 4001 +"), "20000-5 event time-jump from-ms 2000");
 }
 
 TEST_F(KeyHistoryTest, WithoutARetentionOnlyRevisionsAndNamesAreKept) {
@@ -182,8 +195,6 @@ TEST_F(KeyHistoryTest, ARedactionRemovesValuesAndLeavesAMark) {
   EXPECT_THAT(all, HasSubstr("1000-5 event redaction client operator redacted-key c:a"));
   EXPECT_THAT(all, ::testing::Not(HasSubstr("hush")));
   EXPECT_EQ(ask("REVISION c:a"), "1000-3");
-  pass_time(4000);
-  pass_time(7000);  // The next jump is too late to prolong the entries.
   pass_time(1000 + kDefaultKeepMs);
   EXPECT_EQ(report().bytes(), 0U);
 }

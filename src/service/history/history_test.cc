@@ -13,7 +13,7 @@ using ::testing::Not;
 
 TEST_F(KeyHistoryTest, AnEntrySaysWhoHasChangedWhatAndWhen) {
   ask("SET c:a 1");
-  store_.advance_time(2000);
+  store_.advance_time({2000});
   set_rule(false, "ann", "on nopass ~* +@all");
   Request request = request_of_lines({"INCRBY c:a 6"});
   Login login;
@@ -79,7 +79,7 @@ TEST_F(KeyHistoryTest, DeadlinesAndExpiryAreChanges) {
   ask("PEXPIRE c:a 500");
   ask("PEXPIRE c:b 500");
   EXPECT_THAT(last_change("c:a"), HasSubstr("deadline client app"));
-  store_.advance_time(2000);
+  store_.advance_time({2000});
   EXPECT_EQ(ask("REVISION c:a"), "0-0");
   EXPECT_EQ(ask("SET c:a 3 IFREV 1000-4"), "nil");
   EXPECT_EQ(ask("KEYRANGE c:"), "");
@@ -167,7 +167,7 @@ TEST_F(KeyHistoryTest, AWatcherIsToldWhenEntriesHaveLeft) {
   set_retention(500);
   ask("SET c:a 1");
   ask("SET c:a 2");
-  store_.advance_time(1400);
+  store_.advance_time({1400});
   ask("SET c:a 3");
   pass_time(1600);
   EXPECT_EQ(ask("XREAD STREAMS __history__:c: 1000-3"), "LOST");

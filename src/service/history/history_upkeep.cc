@@ -13,6 +13,7 @@ namespace {
 // All of these are part of Feature::kKeyHistory.
 constexpr std::uint64_t kEntriesOfUpkeep = 1024;
 constexpr std::uint64_t kScannedKeysOfUpkeep = 16'384;
+constexpr UnixMs kUsualLagMs = 5000;  // A time is settled two ticks later.
 // The cluster that a snapshot came from may have given out later numbers.
 constexpr std::uint64_t kNumbersSkippedByRestore = std::uint64_t{1} << 36;
 
@@ -85,11 +86,11 @@ void keep_up_history(Keyspace& map) {
   map.history().set_table(std::move(table));
 }
 
-void note_time_in_history(Keyspace& map, UnixMs before) {
-  if (map.time() - before <= kLongestTickMs) return;
+void note_time_in_history(Keyspace& map, UnixMs unsettled) {
+  if (map.time() <= unsettled + kUsualLagMs) return;
   HistoryEdit edit(map);
   for (const KeptPrefix& kept : map.history().table().prefixes()) {
-    edit.open(kept).note_jump_of_time(before, map.time());
+    edit.open(kept).note_jump_of_time(unsettled, map.time());
   }
   edit.commit();
 }

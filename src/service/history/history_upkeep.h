@@ -11,8 +11,8 @@ namespace steward::kv {
 // Removes old entries and garbage, and builds a part of an incomplete index.
 void keep_up_history(Keyspace& map);
 
-// Agreed time has advanced from `before`.
-void note_time_in_history(Keyspace& map, UnixMs before);
+// Agreed time has advanced, and `unsettled` is as in TimeStep.
+void note_time_in_history(Keyspace& map, UnixMs unsettled);
 
 // A regenerated state has replaced the keys, and has taken over the history of the old ones.
 void note_adoption_in_history(Keyspace& map);

@@ -23,7 +23,6 @@ constexpr char kOfReset = 'm';
 // These are part of Feature::kKeyHistory.
 constexpr std::uint64_t kBytesBesideEntry = 32;
 constexpr std::size_t kBytesOfLongEntry = 16 << 10;
-constexpr int kMaxJumpsInARow = 4;
 
 Bytes cell_of_history(char kind, BytesView rest) { return kind + Bytes(rest); }
 
@@ -69,15 +68,13 @@ StreamId PrefixHistory::revision(BytesView key, bool exists) const {
   return exists ? base : StreamId();
 }
 
-// Clocks that were reported during a stall can advance the time by steps before it is right again.
+// Later jumps begin at later times, so the last one that begins early enough ends latest.
 UnixMs PrefixHistory::latest_time_of(StreamId id) const {
-  UnixMs latest = id.ms;
-  for (int jumps = 0; jumps < kMaxJumpsInARow; ++jumps) {
-    const auto next = cells_.at(cells_.count_below(cell_of_jump(latest)));
-    if (!next || next->key.kept > cell_of_jump(latest + kLongestTickMs)) break;
-    latest = StreamId::stored_at(next->value.kept, 0).ms;
-  }
-  return latest;
+  const std::uint64_t below = cells_.count_below(cell_of_jump(id.ms + 1));
+  if (below == 0) return id.ms;
+  const Cell nearest = cells_.at(below - 1).value();
+  if (!nearest.key.kept.starts_with(kOfJump)) return id.ms;
+  return std::max(id.ms, StreamId::stored_at(nearest.value.kept, 0).ms);
 }
 
 StreamId PrefixHistory::reset_before(StreamId id) const {
@@ -139,13 +136,19 @@ StreamId PrefixHistory::add_reset(BytesView event, UnixMs now) {
   return id;
 }
 
-void PrefixHistory::note_jump_of_time(UnixMs before, UnixMs now) {
-  if (counters().length == 0 || counters().last.ms + kLongestTickMs < before) return;
+// A restore brings older entries, about whose times this cluster's clock knows nothing.
+void PrefixHistory::note_jump_of_time(UnixMs unsettled, UnixMs now) {
+  const UnixMs from = std::max<UnixMs>(unsettled, kept_.base_ms());
+  bool has_only_jumps = true;
+  entries_.walk({.first = {from, 0}}, false, [&](StreamId /*id*/, Stream::Fields fields) {
+    has_only_jumps = HistoryEntry(fields).find(entry_field::kJumpedFrom).has_value();
+    return has_only_jumps;
+  });
+  if (has_only_jumps) return;
   probe<"jump of agreed time recorded">();
   HistoryEntry entry(entry_event::kJumpOfTime, {});
-  entry.add(entry_field::kJumpedFrom, std::to_string(before));
-  const StreamId id = add_mark(entry, now);
-  cells_.put(cell_of_jump(before), id.stored());
+  entry.add(entry_field::kJumpedFrom, std::to_string(from));
+  cells_.put(cell_of_jump(from), add_mark(entry, now).stored());
 }
 
 void PrefixHistory::add_change(BytesView key, bool exists, HistoryEntry entry, UnixMs now) {
@@ -169,7 +172,8 @@ void PrefixHistory::drop_references(StreamId id, const HistoryEntry& entry) {
   if (const auto key = entry.find(entry_field::kKey)) {
     if (id_under(kOfRemovedKey, *key) == id) cells_.erase(cell_of_history(kOfRemovedKey, *key));
   } else if (const auto from = entry.find(entry_field::kJumpedFrom)) {
-    cells_.erase(cell_of_jump(static_cast<UnixMs>(parse_integer(*from).value())));
+    const Bytes jump = cell_of_jump(static_cast<UnixMs>(parse_integer(*from).value()));
+    if (id_under(kOfJump, BytesView(jump).substr(1)) == id) cells_.erase(jump);
   } else {
     cells_.erase(cell_of_history(kOfReset, id.stored()));
   }

@@ -13,10 +13,6 @@
 
 namespace steward::kv {
 
-// Agreed time usually advances each second. It stands still in a stall, and in a new cluster. This
-// is part of Feature::kKeyHistory.
-inline constexpr UnixMs kLongestTickMs = 5000;
-
 class PrefixHistory {
  public:
   // False ends a walk. So does a draft that is over its budget.
@@ -41,8 +37,8 @@ class PrefixHistory {
   void skip_numbers(std::uint64_t used);
   StreamId add_mark(const HistoryEntry& entry, UnixMs now);
   StreamId add_reset(BytesView event, UnixMs now);  // Any key may have changed.
-  // Agreed time was behind when it stood at `before`, so the latest entries may be younger.
-  void note_jump_of_time(UnixMs before, UnixMs now);
+  // The entries from the time `unsettled` on may have been made as late as `now`.
+  void note_jump_of_time(UnixMs unsettled, UnixMs now);
   void add_change(BytesView key, bool exists, HistoryEntry entry, UnixMs now);
   void replace(StreamId id, const HistoryEntry& entry);
   // Removes up to so many entries whose time has come. Long ones may end it earlier.

@@ -17,7 +17,7 @@ class Messages : public GuardedStoreTest {
   }
   void write(const Lines& lines) { send("operator", request_of_lines(lines)); }
   void let_lapse() {
-    for (int i = 0; i < 4; ++i) store_.advance_time(store_.next_expiry(store_.time()).value());
+    for (int i = 0; i < 4; ++i) store_.advance_time({store_.next_expiry(store_.time()).value()});
     EXPECT_FALSE(store_.has_deadlines());
   }
   void overflow_log(const std::string& command) {
@@ -150,7 +150,7 @@ TEST_F(Messages, AWatchSeesEveryKindOfChange) {
   const auto handle = subscribe(Topic::PREFIX, "a");
   write({"MSET a 1 b 1", "APPEND a 2", "RENAME a ab", "PEXPIRE ab 5", "SET ac 1 PX 5",
          "APPEND ad " + std::string(300, 'x')});
-  store_.advance_time(2000);
+  store_.advance_time({2000});
   write({"INCR ab"});
   store_.remove_expired();
   write({"FLUSHALL"});

@@ -60,7 +60,7 @@ TEST_F(Collections, EachWayToDeleteOneReturnsItsSpaceInSteps) {
 TEST_F(Collections, AWriteToAnExpiredOneBeginsAnew) {
   fill("SADD k", 1000);
   call("PEXPIRE k 10");
-  store_.advance_time(2000);
+  store_.advance_time({2000});
   EXPECT_EQ(call("LPUSH k a"), "1");
   EXPECT_EQ(call("TTL k"), "-1");
   EXPECT_EQ(batches_until_freed(), 1);

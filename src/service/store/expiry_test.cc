@@ -58,9 +58,9 @@ class TimedStore : public testing::Test {
 TEST_F(TimedStore, AKeyIsMissingForEveryCommandOnceAgreedTimeHasPassedItsDeadline) {
   for (const char* key : {"a", "b", "c"}) say({"set", key, "5", "px", "100"});
   EXPECT_EQ(store_.next_expiry(0), 1'000'101U);
-  store_.advance_time(1'000'100);
+  store_.advance_time({1'000'100});
   EXPECT_EQ(say({"get", "a"}), "5");
-  store_.advance_time(1'000'101);
+  store_.advance_time({1'000'101});
   EXPECT_EQ(say({"get", "a"}), "nil");
   EXPECT_EQ(say({"ttl", "a"}), "-2");
   EXPECT_EQ(say({"del", "a"}), "0");
@@ -76,7 +76,7 @@ TEST_F(TimedStore, AKeyIsMissingForEveryCommandOnceAgreedTimeHasPassedItsDeadlin
 TEST_F(TimedStore, ADeadlineCountsFromTheLaterOfTheTwoClocks) {
   say({"set", "a", "", "px", "100"});
   EXPECT_EQ(say({"pexpiretime", "a"}), "1000100");
-  store_.advance_time(2'000'000);
+  store_.advance_time({2'000'000});
   say({"set", "a", "", "px", "100"});
   EXPECT_EQ(say({"pexpiretime", "a"}), "2000100");
 }
@@ -98,7 +98,7 @@ TEST_F(TimedStore, AClientThatSendsNoTimeCannotSetADeadline) {
 TEST_F(TimedStore, KeysThatExpireTogetherAreRemovedInBoundedSteps) {
   for (std::size_t i = 0; i < 2 * kRemovedEachBatch + 1; ++i)
     say({"setex", std::to_string(i), "1", "v"});
-  store_.advance_time(2'000'000);
+  store_.advance_time({2'000'000});
   for (const std::size_t left : {kRemovedEachBatch + 1, std::size_t{1}, std::size_t{0}}) {
     store_.begin_batch();
     store_.remove_expired();
@@ -115,7 +115,7 @@ class ExpiredBacklog : public TimedStore {
     store_ = new_store(rules);
     allow("all");
     for (std::size_t i = 0; i < kBacklog; ++i) say({"psetex", std::to_string(i), "1", "v"});
-    store_.advance_time(2'000'000);
+    store_.advance_time({2'000'000});
     store_.begin_batch();
   }
   std::uint64_t removed_after_batch() {
@@ -162,7 +162,7 @@ TEST_F(ExpiredBacklog, NoneFormsUnderPipelinesOfShortLivedKeys) {
       pipeline.push_back({"psetex", std::to_string(round) + "." + std::to_string(i), "100", "v"});
     }
     store_.begin_batch();
-    store_.advance_time(client_time_ += 200);
+    store_.advance_time({client_time_ += 200});
     send(request_with(pipeline));
     store_.remove_expired();
     EXPECT_EQ(store_.size(), kBacklog);
@@ -199,7 +199,7 @@ TEST_F(TimedStore, ComparisonsReleaseOnlyTheOwnLock) {
 TEST_F(TimedStore, AWatchedKeyThatExpiresIsAConflictButItsLaterRemovalIsNone) {
   say({"set", "a", "", "px", "100"});
   const Request before = transaction_watching("a");
-  store_.advance_time(2'000'000);
+  store_.advance_time({2'000'000});
   const Request after = transaction_watching("a");
   store_.remove_expired();
   EXPECT_TRUE(send(before).conflict());
@@ -320,7 +320,7 @@ TEST_F(TimedStore, TimeDeadlinesVersionsAndScriptsAreInTheState) {
   say({"set", "a", "", "px", "100"});
   const Bytes digest = say({"script", "load", "return redis.call('pttl', 'a')"});
   const Request watching = transaction_watching("b");
-  store_.advance_time(1'000'060);
+  store_.advance_time({1'000'060});
   SavedState saved;
   saved.save(store_);
   store_ = new_store();

@@ -271,13 +271,13 @@ std::uint64_t KvStore::signal(wire::Signal which) const {
 
 // --- deadlines
 
-void KvStore::advance_time(UnixMs now) {
+void KvStore::advance_time(TimeStep step) {
   const UnixMs before = time();
-  keys().advance_time(now);
+  keys().advance_time(step.now);
   if (parts_.broker) parts_.broker->advance_time(time());
-  if (!keys().keeps_history()) return;
+  if (time() == before || !keys().keeps_history()) return;
   Publisher publisher(keys(), *parts_.broker);
-  note_time_in_history(keys(), before);
+  note_time_in_history(keys(), step.unsettled);
   publisher.commit();
 }
 

@@ -60,7 +60,7 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
   std::uint64_t unmoved_bytes() const override { return keys().unmoved_bytes(); }
   void move_to_records(std::uint64_t bytes) override { keys().move_to_records(bytes); }
 
-  void advance_time(UnixMs now) override;
+  void advance_time(TimeStep step) override;
   void remove_expired() override { (void)take_expired(kRemovedEachBatch + earned_removals()); }
   bool has_deadlines() const override {
     return keys().has_deadlines() || next_sweep() || has_garbage();

@@ -46,7 +46,7 @@ class OwnTime : public testing::Test {
   Value say_patiently(const Words& words) {
     const Response response = send(request_of({words}));
     if (response.stop() != STOP_AWAITS_TIME) return response.values(0);
-    store_.advance_time(response.awaited_ms() + 1);
+    store_.advance_time({response.awaited_ms() + 1});
     return say(words);
   }
   std::int64_t time_told(BytesView client, std::uint64_t sender, UnixMs clock) {
@@ -68,7 +68,7 @@ TEST_F(OwnTime, AReadAnswersAsIfTheKeyHadExpiredHoweverItTravels) {
       {"ttl", "s"},  {"pttl", "s"},         {"type", "s"},   {"pexpiretime", "s"},
       {"keys", "*"}, {"scan", "0"},         {"strlen", "s"}, {"getrange", "s", "0", "9"}};
   KvStore later = store_;
-  later.advance_time(kDeadline + 1);
+  later.advance_time({kDeadline + 1});
   for (const bool atomic : {false, true}) {
     const Bytes payload = request_of(reads, atomic).SerializeAsString();
     const Bytes expected = later.query(payload);
@@ -225,7 +225,7 @@ TEST_F(OwnTime, AScriptThatRestoresAPositiveTimeToLiveNeverLosesIt) {
       "local left = redis.call('pttl', 's') if left == -2 then return -2 end "
       "redis.call('set', 's', 'new') if left > 0 then redis.call('pexpire', 's', left) end "
       "return redis.call('pttl', 's')";
-  store_.advance_time(kDeadline);  // It may stand still at the deadline itself.
+  store_.advance_time({kDeadline});  // It may stand still at the deadline itself.
   clock_ = kDeadline - 50;
   EXPECT_EQ(say({"eval", source, "0"}).integer(), 1);
 }
@@ -239,7 +239,7 @@ TEST_F(OwnTime, ARepeatedSearchSucceedsOnceAgreedTimeHasPassedItsTime) {
   const Request transaction = request_of({{"keys", "s*"}, {"incr", "n"}}, true);
   EXPECT_EQ(send(script).stop(), STOP_AWAITS_TIME);
   for (const UnixMs agreed : {kDeadline + 1, kDeadline + 50, kDeadline + 100}) {
-    store_.advance_time(agreed);
+    store_.advance_time({agreed});
     EXPECT_EQ(send(script).stop(), STOP_NONE);
     EXPECT_EQ(send(transaction).stop(), STOP_NONE);
   }

@@ -11,7 +11,7 @@ KvStore store_with_settings() {
   KvStore store = new_store();
   store.apply_from({"operator", {}, true}, allowing_all_scripts().SerializeAsString());
   store.set_memory_limit(100);
-  store.advance_time(7);
+  store.advance_time({7});
   return store;
 }
 

@@ -30,7 +30,7 @@ class StreamsInStore : public GuardedStoreTest {
 TEST_F(StreamsInStore, AnIdFollowsTheTimeOfItsRequestAndNeverGoesBack) {
   EXPECT_EQ(say("XADD x * f v"), "1000-0");
   EXPECT_EQ(say("XADD x * f v"), "1000-1");
-  store_.advance_time(5000);
+  store_.advance_time({5000});
   EXPECT_EQ(say("XADD x * f v"), "5000-0");
   EXPECT_EQ(say("XADD x 9000-18446744073709551615 f v"), "9000-18446744073709551615");
   EXPECT_EQ(say("XADD x MAXLEN 0 * f v"), "9001-0");
@@ -42,7 +42,7 @@ TEST_F(StreamsInStore, PendingEntriesOutlastARestartAndBecomeIdle) {
   say("XGROUP CREATE x g 0");
   EXPECT_EQ(entries_in("XREADGROUP GROUP g ann STREAMS x >"), 2);
   restart();
-  store_.advance_time(1500);
+  store_.advance_time({1500});
   EXPECT_EQ(say("XPENDING x g - + 9"), "1-0 ann 500 1 1-1 ann 500 1");
   EXPECT_EQ(say("XCLAIM x g bob 501 1-0 JUSTID"), "");
   EXPECT_EQ(say("XCLAIM x g bob 500 1-0 JUSTID"), "1-0");

@@ -27,7 +27,7 @@ class KeyHistoryTest : public GuardedStoreTest {
  protected:
   // The entry of the start has the revision 1000-1.
   KeyHistoryTest() {
-    store_.advance_time(1000);
+    store_.advance_time({1000});
     EXPECT_EQ(give(adding_history("c:")), "");
   }
 
@@ -65,8 +65,9 @@ class KeyHistoryTest : public GuardedStoreTest {
     request.set_atomic(true);
     return send("app", request);
   }
-  void pass_time(UnixMs now) {
-    store_.advance_time(now);
+  void pass_time(UnixMs now) { pass_time(now, now); }
+  void pass_time(UnixMs now, UnixMs unsettled) {
+    store_.advance_time({now, unsettled});
     do {
       store_.remove_expired();
     } while (store_.has_garbage());

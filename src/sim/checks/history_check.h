@@ -31,7 +31,7 @@ class HistoryCheck {
   // The checker's own store calls these.
   void name_clients(ClientNames names) { names_ = std::move(names); }
   void executed(BytesView client, BytesView payload, const Bytes& result);
-  void advance_time(UnixMs now) { model_.advance_time(now); }
+  void advance_time(TimeStep step) { model_.advance_time(step); }
   void expired(const Bytes& key);
   void end_batch(const kv::KvStore& store);
   // Adds the keys that the last request has read and written.

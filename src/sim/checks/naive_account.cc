@@ -103,9 +103,9 @@ Bytes NaiveAccount::run_in_store(const Author& author, BytesView payload) {
   return result;
 }
 
-void NaiveAccount::advance_time(UnixMs now) {
-  store_->advance_time(now);
-  if (history_ != nullptr) history_->advance_time(store_->time());
+void NaiveAccount::advance_time(TimeStep step) {
+  store_->advance_time(step);
+  if (history_ != nullptr) history_->advance_time({store_->time(), step.unsettled});
   if (collections_ != nullptr) collections_->follow(*store_);
 }
 

@@ -32,7 +32,7 @@ class NaiveAccount final : public StateMachine, public BuiltInService {
   void move_to_records(std::uint64_t bytes) override { store_->move_to_records(bytes); }
   void begin_batch() override { store_->begin_batch(); }
   bool took_long() const override { return !was_refused_ && store_->took_long(); }
-  void advance_time(UnixMs now) override;
+  void advance_time(TimeStep step) override;
   // A key that expires keeps its last writer.
   void remove_expired() override;
   bool has_deadlines() const override { return store_->has_deadlines(); }

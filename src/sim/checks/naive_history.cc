@@ -53,16 +53,17 @@ NaiveHistory::Id NaiveHistory::revision(const Bytes& key) const {
   return keys_.contains(key) ? prefix.start : Id();
 }
 
-void NaiveHistory::advance_time(UnixMs now) {
-  const UnixMs before = std::exchange(now_, now);
-  if (now <= before + 5000) return;
+void NaiveHistory::advance_time(TimeStep step) {
+  if (std::exchange(now_, step.now) == step.now || now_ <= step.unsettled + 5000) return;
   const std::map<Bytes, Prefix> known = prefixes_;
   for (auto& [name, prefix] : prefixes_) {
-    if (prefix.entries.empty() || prefix.last.first + 5000 < before) continue;
-    for (Entry& entry : prefix.entries) {
-      if (entry.latest + 5000 >= before && ++entry.jumps <= 4) entry.latest = now;
-    }
-    add_entry(prefix, {"event", "time-jump", "from-ms", std::to_string(before)});
+    const UnixMs from = std::max(step.unsettled, prefix.start.first);
+    auto late = prefix.entries |
+                std::views::filter([from](const Entry& entry) { return entry.id.first >= from; });
+    const auto is_jump = [](const Entry& entry) { return entry.find("event") == "time-jump"; };
+    if (std::ranges::all_of(late, is_jump)) continue;
+    for (Entry& entry : late) entry.latest = now_;
+    add_entry(prefix, {"event", "time-jump", "from-ms", std::to_string(from)});
   }
   trim_after_write(known);
 }

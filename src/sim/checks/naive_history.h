@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/time.h"
+#include "service/built_in.h"
 #include "service/request/history.pb.h"
 #include "sim/checks/naive_collection.h"
 
@@ -21,7 +22,6 @@ class NaiveHistory {
     Id id;
     FlatReply fields;
     UnixMs latest = id.first;  // It is later if agreed time has jumped from there.
-    int jumps = 0;
 
     std::optional<Bytes> find(const Bytes& name) const;
   };
@@ -40,7 +40,7 @@ class NaiveHistory {
 
   static Bytes text_of(Id id);
 
-  void advance_time(UnixMs now);
+  void advance_time(TimeStep step);
   FlatReply write(const CommandWords& command, const Sender& sender);
   FlatReply read(const CommandWords& command) const;
   void expire(const Bytes& key);

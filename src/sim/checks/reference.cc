@@ -41,6 +41,32 @@ bool is_ready(const wire::AllReady& ready, const Bytes& pending) {
   return ready.signatures_size() == awaited;
 }
 
+// It tries each server's time, and counts the servers and sites that have reached it.
+UnixMs latest_of_quorum(const std::map<Bytes, UnixMs>& times, const ClusterConfig& config,
+                        const crypto::KeyDirectory& keys) {
+  UnixMs latest = 0;
+  for (const auto& [unused, time] : times) {
+    std::map<SiteId, std::uint32_t> reached;
+    for (const auto& [key, other] : times) {
+      if (const auto server = keys.find_server(key); server && other >= time) {
+        ++reached[server->site];
+      }
+    }
+    std::uint32_t holders = 0;
+    std::uint32_t servers = 0;
+    std::uint32_t sites = 0;
+    for (SiteId site = 0; site < config.sites.size(); ++site) {
+      holders += config.sites[site].holders().peers;
+      servers += reached[site];
+      sites += reached[site] >= config.sites[site].holders().one_correct() ? 1U : 0U;
+    }
+    if (sites >= config.quorums().one_correct() && servers >= std::min(holders, 2U)) {
+      latest = std::max(latest, time);
+    }
+  }
+  return latest;
+}
+
 }  // namespace
 
 Reference::Reference(std::shared_ptr<const crypto::KeyDirectory> keys,
@@ -93,7 +119,7 @@ void Reference::compare_with(NaiveStore& model) {
 
 void Reference::compare_with(HistoryCheck& check) {
   history_ = &check;
-  check.advance_time(dynamic_cast<NaiveAccount&>(*service_).store().time());
+  check.advance_time({dynamic_cast<NaiveAccount&>(*service_).store().time()});
   name_clients();
   dynamic_cast<NaiveAccount&>(*service_).compare_with(check);
 }
@@ -119,36 +145,20 @@ void Reference::end_batch() {
 
 bool Reference::has_deadlines() const { return built_in_of(*service_).has_deadlines(); }
 
-// It tries each reading as the time, and counts the servers and sites that have reached it. The
-// service hears only the latest, because a step in between would shift the sweeps of followers.
+// The service hears only the latest time, because a step in between would shift the sweeps of
+// followers.
 void Reference::report_clock(Sequence sequence, const wire::Update& report,
                              const ClusterConfig& config, const crypto::KeyDirectory& keys) {
   if (!is_next_of_session(report)) return;
   record(sequence, report);
   if (const Rules named(report.raise_rules()); !rules_.includes(named)) return raise(named);
   clocks_[report.client()] = report.clock_ms();
-  UnixMs agreed = 0;
-  for (const auto& [unused, time] : clocks_) {
-    std::map<SiteId, std::uint32_t> reached;
-    for (const auto& [key, clock] : clocks_) {
-      if (const auto server = keys.find_server(key); server && clock >= time)
-        ++reached[server->site];
-    }
-    std::uint32_t holders = 0;
-    std::uint32_t servers = 0;
-    std::uint32_t sites = 0;
-    for (SiteId site = 0; site < config.sites.size(); ++site) {
-      holders += config.sites[site].holders().peers;
-      servers += reached[site];
-      sites += reached[site] >= config.sites[site].holders().one_correct() ? 1U : 0U;
-    }
-    if (sites >= config.quorums().one_correct() && servers >= std::min(holders, 2U)) {
-      agreed = std::max(agreed, time);
-    }
-  }
+  stamps_[report.client()] = std::min(report.stamp_ms(), agreed_);
+  const UnixMs agreed = latest_of_quorum(clocks_, config, keys);
   if (ticks_ && !first_tick_ && agreed > agreed_) first_tick_ = agreed;
   agreed_ = std::max(agreed_, agreed);
-  built_in_of(*service_).advance_time(agreed);
+  built_in_of(*service_).advance_time({agreed, settled_});
+  settled_ = std::max(settled_, latest_of_quorum(stamps_, config, keys));
 }
 
 bool Reference::misses_service(const wire::Update& update) {

@@ -101,7 +101,9 @@ class Reference {
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;
   std::map<Bytes, UnixMs> clocks_;  // by server
+  std::map<Bytes, UnixMs> stamps_;  // by server
   UnixMs agreed_ = 0;
+  UnixMs settled_ = 0;
   bool ticks_ = false;
   std::optional<UnixMs> first_tick_;
   std::vector<wire::Update> restored_;

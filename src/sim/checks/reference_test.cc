@@ -12,7 +12,7 @@ namespace {
 class TimeRecorder final : public kv::KvStore {
  public:
   explicit TimeRecorder(std::vector<UnixMs>& times) : KvStore(kv::HashKey{}), times_(times) {}
-  void advance_time(UnixMs now) override { times_.push_back(now); }
+  void advance_time(TimeStep step) override { times_.push_back(step.now); }
 
  private:
   std::vector<UnixMs>& times_;

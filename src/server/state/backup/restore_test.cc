@@ -476,10 +476,10 @@ TEST(SecondRestore, TheStoreKeepsTheLaterTime) {
   for (const UnixMs in_snapshot : {1000U, 3000U}) {
     kv::KvStore replaced({});
     replaced.use_records(Records::in_memory());
-    replaced.advance_time(2000);
+    replaced.advance_time({2000});
     kv::KvStore restored({});
     restored.use_records(Records::in_memory());
-    restored.advance_time(in_snapshot);
+    restored.advance_time({in_snapshot});
     restored.continue_after_restore(replaced.lasting_state(), RulesOf::kCluster);
     EXPECT_EQ(restored.time(), std::max<UnixMs>(in_snapshot, 2000));
   }
