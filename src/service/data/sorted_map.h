@@ -14,7 +14,11 @@ class SortedMap {
  public:
   SortedMap(OrderedTree& tree, Draft& draft) : tree_(&tree), draft_(&draft) {}
 
-  // Cells and their texts are valid until the tree changes.
+  // Places, cells and their texts are valid until the tree changes.
+  OrderedTree::Place place_of(BytesView key) const {
+    draft_->charge(key.size());
+    return tree_->find(key);
+  }
   std::optional<Cell> find(BytesView key) const { return place_of(key).entry; }
   std::optional<Cell> at(std::uint64_t rank) const { return tree_->at(rank).entry; }
   BytesView whole(const Text& text) const { return draft_->whole(text); }
@@ -33,8 +37,8 @@ class SortedMap {
   }
 
   // Returns whether the key is new.
-  bool put(BytesView key, BytesView value) {
-    const OrderedTree::Place place = place_of(key);
+  bool put(BytesView key, BytesView value) { return put(place_of(key), key, value); }
+  bool put(const OrderedTree::Place& place, BytesView key, BytesView value) {
     place.entry ? tree_->set_value(place, value) : tree_->insert(place, key, value);
     return !place.entry;
   }
@@ -47,11 +51,6 @@ class SortedMap {
   void erase(Ranks ranks) { tree_->erase(ranks); }
 
  private:
-  OrderedTree::Place place_of(BytesView key) const {
-    draft_->charge(key.size());
-    return tree_->find(key);
-  }
-
   OrderedTree* tree_;
   Draft* draft_;
 };

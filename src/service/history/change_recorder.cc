@@ -119,7 +119,7 @@ void ChangeRecorder::record(BytesView key, Change& change) {
   if (change.is_of_value) read_value(key, now);
   describe(change.old, entry_field::kOld, entry);
   describe(now, entry_field::kNew, entry);
-  add_arguments(entry, is_share_full(key, 0) ? kArgumentBytesBeyondQuota : kMaxKeptArgumentBytes);
+  add_arguments(key, entry);
   const std::uint64_t old_size = change.old.type == now.type ? change.old.size : 0;
   if (now.type != KeyType::kString && now.size > old_size) {
     const std::uint64_t reserved = (now.size - old_size) * (kReservedForRemoval + key.size());
@@ -142,13 +142,15 @@ void ChangeRecorder::describe(const KeyState& state, const entry_field::Side& si
 
 // The readers of one key may have no right to the others. So an entry names no other key, and has
 // the arguments of a command with several keys only if it moves a member between two.
-void ChangeRecorder::add_arguments(HistoryEntry& entry, std::size_t most_bytes) const {
+void ChangeRecorder::add_arguments(BytesView changed, HistoryEntry& entry) {
   const CommandSpec& spec = command_->spec();
   if (!spec.is_on_collections() || (command_->count_keys() > 1 && !spec.moves())) return;
   std::set<const Bytes*> keys;
   command_->for_each_key([&keys](const Bytes& key, const Use& /*use*/) { keys.insert(&key); });
   const auto& words = command_->command().args();
-  const std::size_t end = entry.encoded().size() + most_bytes;
+  const std::size_t end =
+      entry.encoded().size() +
+      (is_share_full(changed, 0) ? kArgumentBytesBeyondQuota : kMaxKeptArgumentBytes);
   std::size_t kept = 0;
   for (int i = 1; i < words.size(); ++i) {
     if (keys.contains(&words[i])) continue;

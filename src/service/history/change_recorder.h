@@ -50,7 +50,7 @@ class ChangeRecorder final : private ChangeObserver {
   void read_value(BytesView key, KeyState& state);
   bool only_removes(BytesView key, const Change& change) const;
   void record(BytesView key, Change& change);
-  void add_arguments(HistoryEntry& entry, std::size_t most_bytes) const;
+  void add_arguments(BytesView changed, HistoryEntry& entry);
   static void describe(const KeyState& state, const entry_field::Side& side, HistoryEntry& entry);
 
   Keyspace& map_;

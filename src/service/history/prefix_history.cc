@@ -123,7 +123,7 @@ void PrefixHistory::skip_numbers(std::uint64_t used) {
 
 StreamId PrefixHistory::add_mark(const HistoryEntry& entry, UnixMs now) {
   STEWARD_CHECK(now >= counters().last.ms);
-  const StreamId id{now, counters().last.sequence + 1};
+  const StreamId id = next_id(now);
   entries_.add(id, entry.encoded());
   count_in_share(entry, true);
   ++added_;
@@ -153,12 +153,14 @@ void PrefixHistory::note_jump_of_time(UnixMs unsettled, UnixMs now) {
 
 void PrefixHistory::add_change(BytesView key, bool exists, HistoryEntry entry, UnixMs now) {
   probe<"change of a key recorded">();
-  const StreamId previous = last_change(key);
+  const Bytes row = cell_of_history(exists ? kOfPresentKey : kOfRemovedKey, key);
+  const OrderedTree::Place place = cells_.place_of(row);
+  const char other = exists ? kOfRemovedKey : kOfPresentKey;
+  const StreamId previous =
+      place.entry ? StreamId::stored_at(place.entry->value.kept, 0) : id_under(other, key);
   if (previous != StreamId()) entry.add(entry_field::kPrevious, previous.text());
-  const StreamId id = add_mark(entry, now);
-  if (cells_.put(cell_of_history(exists ? kOfPresentKey : kOfRemovedKey, key), id.stored())) {
-    cells_.erase(cell_of_history(exists ? kOfRemovedKey : kOfPresentKey, key));
-  }
+  if (cells_.put(place, row, next_id(now).stored())) cells_.erase(cell_of_history(other, key));
+  add_mark(entry, now);
 }
 
 void PrefixHistory::replace(StreamId id, const HistoryEntry& entry) {
@@ -248,18 +250,18 @@ std::vector<HistoryShare> PrefixHistory::shares() const {
 }
 
 void PrefixHistory::count_in_share(const HistoryEntry& entry, bool is_added) {
-  const Writer writer{entry.find(entry_field::kClient).value_or(""),
-                      Bytes(entry.find(entry_field::kUser).value_or(""))};
-  const std::uint64_t before = share_of(writer);
+  const Bytes key = cell_of_share(entry.find(entry_field::kClient).value_or(""),
+                                  entry.find(entry_field::kUser).value_or(""));
+  const OrderedTree::Place place = cells_.place_of(key);
+  const std::uint64_t before = place.entry ? read_u64(place.entry->value.kept, 0) : 0;
   const auto reserved = parse_integer(entry.find(entry_field::kReserved).value_or("0")).value();
   const std::uint64_t bytes =
       kBytesBesideEntry + entry.encoded().size() + static_cast<std::uint64_t>(reserved);
   STEWARD_CHECK(is_added || bytes <= before);
-  const Bytes key = cell_of_share(writer.client, writer.user);
   if (!is_added && bytes == before) return void(cells_.erase(key));
   Bytes stored;
   append_u64(stored, is_added ? before + bytes : before - bytes);
-  cells_.put(key, stored);
+  cells_.put(place, key, stored);
 }
 
 }  // namespace steward::kv

@@ -61,6 +61,7 @@ class PrefixHistory {
   void store_root() { draft_.edit(kept_.root()) = tree_.root(); }
 
  private:
+  StreamId next_id(UnixMs now) const { return {now, counters().last.sequence + 1}; }
   StreamId id_under(char kind, BytesView key) const;
   StreamId last_change(BytesView key) const;
   StreamId start_of_changes(BytesView key, StreamId before) const;
