@@ -22,6 +22,20 @@ class AgreedTime : public WorldCase, public testing::WithParamInterface<NamedClu
     world_->run_for(3s);
   }
 
+  // All keys have a history, which keeps its entries for 9 s.
+  void start_with_history(WorldOptions options) {
+    options.workload.has_windows = true;
+    start(options);
+    kv::HistoryOrder history;
+    history.mutable_add()->set_keep_ms(9000);
+    kv::Request request;
+    request.set_history_order(history.SerializeAsString());
+    wire::Update order;
+    order.set_payload(request.SerializeAsString());
+    give({0, 0}, *world_->keys().clients[0], 1, order);
+    world_->run_for(2s);
+  }
+
   kv::Value run(const std::vector<Bytes>& words) {
     kv::Request request;
     request.set_client_time_ms(1);
@@ -127,17 +141,7 @@ TEST_P(AgreedTime, ReportsDoNotPileUpWhileNothingIsOrdered) {
 // The reports that wait through the stall are stale, and advance the time by small steps. A missing
 // key has a revision only while the entry of its removal is kept.
 TEST_P(AgreedTime, AnEntryOfAHistoryIsKeptForItsRetentionAfterAStall) {
-  WorldOptions options;
-  options.workload.has_windows = true;
-  start(options);
-  kv::HistoryOrder history;
-  history.mutable_add()->set_keep_ms(9000);
-  kv::Request request;
-  request.set_history_order(history.SerializeAsString());
-  wire::Update order;
-  order.set_payload(request.SerializeAsString());
-  give({0, 0}, *world_->keys().clients[0], 1, order);
-  world_->run_for(2s);
+  start_with_history({});
   for (const Duration stall : {9s, 12s, 17s}) {
     run({"SET", "key", "value"});
     world_->run_for(12s);
@@ -147,6 +151,20 @@ TEST_P(AgreedTime, AnEntryOfAHistoryIsKeptForItsRetentionAfterAStall) {
     world_->run_for(3s);
     EXPECT_THAT(run({"REVISION", "key"}).bulk(), testing::MatchesRegex("[1-9].*")) << stall / 1s;
   }
+}
+
+// That server helps to advance the time, so fewer of the others tick. It cannot settle the time.
+TEST_P(AgreedTime, AnEntryOfAHistoryLeavesInTimeBesideAClockThatIsAYearAhead) {
+  WorldOptions options;
+  options.clocks = {7, ServerId{0, GetParam().config.sites[0].first_holder()}, 1000s};
+  start_with_history(options);
+  run({"SET", "key", "value"});
+  world_->run_for(12s);
+  run({"DEL", "key"});
+  world_->run_for(7s);
+  EXPECT_THAT(run({"REVISION", "key"}).bulk(), testing::MatchesRegex("[1-9].*"));
+  world_->run_for(4s);
+  EXPECT_EQ(run({"REVISION", "key"}).bulk(), "0-0");
 }
 
 TEST_P(AgreedTime, GoesOnAfterTheLossOfAnySite) {

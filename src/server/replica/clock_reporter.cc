@@ -94,6 +94,12 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
   const bool leaves_tick =
       !is_relied_on && rest_ > kPatience && !awaits_report() && since_tick_ < 2 * kPatience;
   if (leaves_tick) probe<"server with a slow report leaves the tick to others">();
+  // A faulty server can help to advance the time, and never settle it.
+  if (deadlines != nullptr && !leaves_tick && !has_just_reported && execution_.clock().ticks() &&
+      execution_.clock().needs_stamp_of(key_)) {
+    probe<"clock reported to settle the time">();
+    return clock;
+  }
   const auto next = next_deadline(std::max({agreed, own, has_just_reported ? reported_ : 0}),
                                   execution_.clock().ticks() && !leaves_tick);
   if (!next) return std::nullopt;

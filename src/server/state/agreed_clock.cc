@@ -13,6 +13,11 @@ namespace {
 
 // One wrong clock must not matter, even where no server is expected to lie.
 constexpr std::size_t kLeastClocks = 2;
+// The readings of the servers that tick are up to a second, and their skew, ahead of agreed time.
+// This is part of Feature::kKeyHistory.
+constexpr UnixMs kLeadOfReadingMs = 2000;
+// A tick settles the one before it.
+constexpr UnixMs kUsualUnsettledMs = 2500;
 
 // The latest time that so many of these have reached, or all of them if they are fewer.
 UnixMs reached_by(std::size_t count, std::vector<UnixMs> times) {
@@ -70,7 +75,13 @@ UnixMs AgreedClock::reached_by_quorum(UnixMs Reading::*time) const {
 }
 
 void AgreedClock::report(const Bytes& server, UnixMs clock, UnixMs stamp) {
-  readings_[server] = {clock, std::min(stamp, now_)};
+  Reading& own = readings_[server];
+  own.clock = clock;
+  // Each reading of a fast clock would otherwise be replaced before it counts.
+  if (stamp > 0 && (own.waiting_clock == 0 || clock < own.waiting_clock)) {
+    own.waiting_clock = clock;
+    own.waiting_stamp = std::min(stamp, now_);
+  }
   ++reports_;
   has_changed_ = true;
   // Servers of earlier epochs are forgotten.
@@ -80,7 +91,24 @@ void AgreedClock::report(const Bytes& server, UnixMs clock, UnixMs stamp) {
     };
     return one.second.clock == 0 || std::ranges::none_of(quorums_.sites, lists);
   });
+  advance();
+  settle();
+}
+
+// Only one server of the quorum may be correct, and the others can hold agreed time back.
+void AgreedClock::settle() {
+  for (auto& [server, reading] : readings_) {
+    if (reading.waiting_clock > now_ + kLeadOfReadingMs) {
+      probe<"reading is too far ahead to settle the time">();
+      continue;
+    }
+    reading.stamp = std::max(reading.stamp, std::exchange(reading.waiting_stamp, 0));
+    reading.waiting_clock = 0;
+  }
   settled_ = std::max(settled_, reached_by_quorum(&Reading::stamp));
+}
+
+void AgreedClock::advance() {
   const UnixMs reached = reached_by_quorum(&Reading::clock);
   if (reached <= now_) return;
   probe<"agreed time advances">();
@@ -104,6 +132,13 @@ void AgreedClock::start_ticking() {
   has_changed_ = true;
 }
 
+bool AgreedClock::needs_stamp_of(const Bytes& server) const {
+  const auto found = readings_.find(server);
+  return now_ > settled_ + kUsualUnsettledMs &&
+         (found == readings_.end() ||
+          (found->second.stamp <= settled_ && found->second.waiting_clock == 0));
+}
+
 UnixMs AgreedClock::reading_of(const Bytes& server) const {
   const auto found = readings_.find(server);
   return found == readings_.end() ? 0 : found->second.clock;
@@ -122,6 +157,8 @@ PageChanges AgreedClock::collect() {
     reading.set_server(server);
     reading.set_clock_ms(last.clock);
     reading.set_stamp_ms(last.stamp);
+    reading.set_waiting_clock_ms(last.waiting_clock);
+    reading.set_waiting_stamp_ms(last.waiting_stamp);
     reading.set_is_relied_on(setters_.contains(server));
   }
   return {{0, page.SerializeAsString()}};
@@ -139,7 +176,8 @@ bool AgreedClock::load(const std::map<PageKey, Bytes>& pages) {
   ticks_ = page.ticks();
   first_tick_ = page.first_tick_ms();
   for (const wire::ClockReading& one : page.readings()) {
-    readings_[one.server()] = {one.clock_ms(), one.stamp_ms()};
+    readings_[one.server()] = {one.clock_ms(), one.stamp_ms(), one.waiting_clock_ms(),
+                               one.waiting_stamp_ms()};
     if (one.is_relied_on()) setters_.insert(one.server());
   }
   return true;

@@ -39,9 +39,12 @@ class AgreedClock {
   void start_ticking();
 
   UnixMs now() const { return now_; }
-  // Whatever was executed at an earlier agreed time has really happened before now(). That need
-  // not hold for a later one, because reports that have waited through a stall are stale.
+  // Whatever was executed at an earlier agreed time had really happened 2 s after now() at the
+  // latest. That need not hold for a later one, because reports that wait through a stall are
+  // stale.
   UnixMs settled() const { return settled_; }
+  // Whether the settled time lags, and the last report of this server is too old to advance it.
+  bool needs_stamp_of(const Bytes& server) const;
   bool ticks() const { return ticks_; }
   // No client could know a later time before the first tick, so no window ends before this one.
   UnixMs earliest_stamp() const { return first_tick_ == 0 ? now_ : first_tick_; }
@@ -56,10 +59,15 @@ class AgreedClock {
  private:
   struct Reading {
     UnixMs clock = 0;
-    UnixMs stamp = 0;
+    UnixMs stamp = 0;  // It counts towards the settled time.
+    // The stamp of this earlier report counts once agreed time has almost reached its clock.
+    UnixMs waiting_clock = 0;
+    UnixMs waiting_stamp = 0;
   };
 
   UnixMs reached_by_quorum(UnixMs Reading::*time) const;
+  void advance();
+  void settle();
 
   ClockQuorums quorums_;
   std::map<Bytes, Reading> readings_;

@@ -98,6 +98,74 @@ TEST(AgreedTime, IsSettledOnlyByReportsThatWereMadeAfterIt) {
   EXPECT_EQ(loaded.settled(), 4000U) << "No server can have known a later time.";
 }
 
+TEST(AgreedTime, IsNotSettledByALiarThatHoldsItBack) {
+  AgreedClock clock = clock_of(1, 1, 4, 2);
+  for (const char* server : {"00", "01"}) clock.report(server, 1000);
+  clock.report("00", 60'000, 1000);
+  clock.report("01", 1001, 1000);
+  clock.report("00", 61'000, 1001);
+  clock.report("01", 1002, 1001);
+  EXPECT_EQ(clock.now(), 1002U);
+  EXPECT_EQ(clock.settled(), 0U);
+  clock.start_ticking();
+  clock.report("01", 1003, 1002);
+  EXPECT_EQ(clock.settled(), 0U);
+  for (const char* server : {"02", "03"}) clock.report(server, 61'000, 1002);
+  EXPECT_EQ(clock.now(), 61'000U);
+  EXPECT_EQ(clock.settled(), 1002U);
+}
+
+TEST(AgreedTime, IsSettledByTwoClocksThatDifferMuch) {
+  AgreedClock clock = clock_of(2, 1, 1, 1);
+  for (UnixMs time = 1000; time <= 100'000; time += 1000) {
+    clock.report("00", time + 30'000, clock.now());
+    clock.report("10", time, clock.now());
+    ASSERT_TRUE(clock.load({{0, clock.collect().at(0).value()}}));
+  }
+  EXPECT_GT(clock.settled(), 35'000U);
+}
+
+TEST(AgreedTime, NeedsOneReportOfAnotherServerIfALiarAdvancesItWithoutSettlingIt) {
+  AgreedClock clock = clock_of(1, 1, 4, 2);
+  for (const UnixMs time : {1000U, 2000U, 3000U}) {
+    EXPECT_FALSE(clock.needs_stamp_of("02"));
+    clock.report("00", time, clock.now());
+    clock.report("01", time, 0);
+  }
+  EXPECT_FALSE(clock.needs_stamp_of("00"));
+  EXPECT_TRUE(clock.needs_stamp_of("02"));
+  clock.report("02", 3100, 3000);
+  EXPECT_EQ(clock.settled(), 2000U);
+  EXPECT_FALSE(clock.needs_stamp_of("03"));
+}
+
+TEST(AgreedTime, StaysSettledInTheNextEpochWhereOnlyMembersSettleMore) {
+  AgreedClock before = clock_of(2, 1, 1, 1);
+  for (const UnixMs time : {1000U, 2000U}) {
+    for (const char* server : {"00", "10"}) before.report(server, time, time - 1000);
+  }
+  before.report("10", 2100, 2000);
+  AgreedClock after = clock_of(1, 1, 3, 1);
+  ASSERT_TRUE(after.load({{0, before.collect().at(0).value()}}));
+  after.report("01", 2200, 2000);
+  EXPECT_EQ(after.settled(), 1000U);
+  after.report("02", 2200, 2000);
+  EXPECT_EQ(after.settled(), 2000U);
+}
+
+TEST(AgreedTime, IsNotSettledByTheReportsOfAnOlderClusterVersion) {
+  AgreedClock old = clock_of(1, 1, 4, 2);
+  for (const UnixMs time : {1000U, 2000U}) {
+    for (const char* server : {"00", "01"}) old.report(server, time);
+  }
+  AgreedClock upgraded = clock_of(1, 1, 4, 2);
+  ASSERT_TRUE(upgraded.load({{0, old.collect().at(0).value()}}));
+  upgraded.report("00", 3000, 2000);
+  EXPECT_EQ(upgraded.settled(), 0U);
+  upgraded.report("01", 3000, 2000);
+  EXPECT_EQ(upgraded.settled(), 2000U);
+}
+
 TEST(AgreedTime, OutlastsItsEpochWhoseServersDoNotCountInTheNext) {
   AgreedClock before = clock_of(2, 1, 1, 1);
   before.report("10", 9000);

@@ -35,6 +35,22 @@ TEST_F(KeyHistoryTest, ARestoreBringsTheSnapshotsEntriesAndVoidsAllRevisions) {
   EXPECT_EQ(ask("XREAD STREAMS __history__:c: 1000-3"), "LOST");
 }
 
+TEST_F(KeyHistoryTest, ARestoreProlongsOnlyTheEntriesThatItsSnapshotHadNotSettled) {
+  ask("SET c:a 1");
+  pass_time(2000);
+  ask("SET c:b 1");
+  pass_time(3000, 2000);
+  SavedState snapshot;
+  snapshot.save(store_);
+  ask("DEL c:a c:b");
+  remove_history();
+  pass_time(4000);
+  restore(snapshot);
+  pass_time(100'000, 4000);
+  EXPECT_THAT(ask("HISTORY c:a"), ::testing::EndsWith("new 1"));
+  EXPECT_THAT(ask("HISTORY c:b"), ::testing::EndsWith("new 1 latest-ms 100000"));
+}
+
 class HistoryWithGraph : public audit::AuditedServiceTest {
  protected:
   HistoryWithGraph() { order_store(requesting(adding_history("c:"))); }
@@ -68,6 +84,17 @@ TEST_F(HistoryWithGraph, AnAdoptionKeepsTheEvidenceAndIndexesAgain) {
                 ::testing::MatchesRegex("0-8 event adoption 0-. event write .* new evil.*"));
   }
   EXPECT_EQ(service_->records_of_state().size(), audit::records_of_live(kRecordsOfHistory) + 1);
+}
+
+TEST_F(HistoryWithGraph, AnAdoptionSettlesNoEntry) {
+  run(ann_, {"SET", "c:a", "1"});
+  service_->advance_time({1000, 0});
+  run(eve_, {"SET", "c:b", "evil"});
+  mark(audit::MARK_CORRUPT_UPDATE, last_);
+  regenerate(audit::VIEW_CLEAN);
+  ASSERT_EQ(adopt(regenerated()).error(), "");
+  service_->advance_time({100'000, 0});
+  EXPECT_THAT(ask_live(ann_, "HISTORY c:a"), ::testing::EndsWith("new 1 latest-ms 100000"));
 }
 
 TEST_F(HistoryWithGraph, AReaderOfOldValuesDependsOnTheirWriters) {

@@ -91,6 +91,7 @@ Result<Bytes> add_prefix(Keyspace& map, const HistoryOrder& order, const Writer&
   const StreamId base =
       history.add_mark(entry_of_settings(entry_event::kStart, kept, writer), map.time());
   kept.set_base_ms(base.ms);
+  kept.set_settled_ms(base.ms);
   kept.set_base_number(base.sequence);
   kept.set_scans_from(0);
   edit.commit();

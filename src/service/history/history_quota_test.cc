@@ -146,7 +146,7 @@ TEST_F(KeyHistoryTest, AStaleTimeMayAdvanceByStepsBeforeItIsRight) {
 TEST_F(KeyHistoryTest, AJumpOfTimeProlongsNoSettledEntryAndNeedsAnUnsettledOne) {
   set_retention(50'000);
   ask("SET c:a 1");
-  pass_time(4000);
+  pass_time(4000, 2000);
   ask("SET c:b 1");
   pass_time(20'000, 2000);
   pass_time(40'000, 20'000);

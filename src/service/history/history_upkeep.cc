@@ -86,13 +86,17 @@ void keep_up_history(Keyspace& map) {
   map.history().set_table(std::move(table));
 }
 
+// The entries that a snapshot had not settled are settled with the restore.
 void note_time_in_history(Keyspace& map, UnixMs unsettled) {
-  if (map.time() <= unsettled + kUsualLagMs) return;
+  HistoryPage table = map.history().table();
   HistoryEdit edit(map);
-  for (const KeptPrefix& kept : map.history().table().prefixes()) {
-    edit.open(kept).note_jump_of_time(unsettled, map.time());
+  for (KeptPrefix& kept : *table.mutable_prefixes()) {
+    if (unsettled > std::max(kept.settled_ms(), kept.restored_ms())) kept.set_settled_ms(unsettled);
+    if (map.time() <= kept.settled_ms() + kUsualLagMs) continue;
+    edit.open(kept).note_jump_of_time(kept.settled_ms(), map.time());
   }
   edit.commit();
+  map.history().set_table(std::move(table));
 }
 
 void note_adoption_in_history(Keyspace& map) {
@@ -119,6 +123,7 @@ void note_restore_in_history(Keyspace& map, std::uint64_t used_numbers) {
   for (KeptPrefix& kept : *table.mutable_prefixes()) {
     edit.open(kept).skip_numbers(table.used_numbers());
     reset_revisions(entry_event::kRestore, map.time(), kept, edit.open(kept));
+    kept.set_restored_ms(map.time());
   }
   edit.commit();
   map.history().set_table(std::move(table));

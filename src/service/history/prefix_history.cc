@@ -136,9 +136,7 @@ StreamId PrefixHistory::add_reset(BytesView event, UnixMs now) {
   return id;
 }
 
-// A restore brings older entries, about whose times this cluster's clock knows nothing.
-void PrefixHistory::note_jump_of_time(UnixMs unsettled, UnixMs now) {
-  const UnixMs from = std::max<UnixMs>(unsettled, kept_.base_ms());
+void PrefixHistory::note_jump_of_time(UnixMs from, UnixMs now) {
   bool has_only_jumps = true;
   entries_.walk({.first = {from, 0}}, false, [&](StreamId /*id*/, Stream::Fields fields) {
     has_only_jumps = HistoryEntry(fields).find(entry_field::kJumpedFrom).has_value();

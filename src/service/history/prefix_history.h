@@ -37,8 +37,8 @@ class PrefixHistory {
   void skip_numbers(std::uint64_t used);
   StreamId add_mark(const HistoryEntry& entry, UnixMs now);
   StreamId add_reset(BytesView event, UnixMs now);  // Any key may have changed.
-  // The entries from the time `unsettled` on may have been made as late as `now`.
-  void note_jump_of_time(UnixMs unsettled, UnixMs now);
+  // The entries from the time `from` on may have been made as late as `now`.
+  void note_jump_of_time(UnixMs from, UnixMs now);
   void add_change(BytesView key, bool exists, HistoryEntry entry, UnixMs now);
   void replace(StreamId id, const HistoryEntry& entry);
   // Removes up to so many entries whose time has come. Long ones may end it earlier.

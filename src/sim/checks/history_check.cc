@@ -6,12 +6,15 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "service/request/history_stream.h"
+#include "sim/cluster/wall_clocks.h"
 
 namespace steward::sim {
 namespace {
 
 // The servers may leave entries for the next batch only after so many.
 constexpr std::size_t kLeastTrimmedAtOnce = 256;
+// This is the promise of docs/protocols/history.md, for clocks that are not quite right.
+constexpr UnixMs kMostEarlyMs = 7000 + WallClocks::kMostSkew / 1ms;
 
 bool writes_naive_strings(const kv::Request& request) {
   if (request.commands().empty() || request.commands(0).args_size() < 2) return false;
@@ -138,6 +141,9 @@ void HistoryCheck::expired(const Bytes& key) {
 
 // Servers answer queries only between batches.
 void HistoryCheck::end_batch(const kv::KvStore& store) {
+  if (const UnixMs early = model_.end_batch(true_time_()); early > kMostEarlyMs) {
+    violation("an entry could leave " + std::to_string(early) + " ms early");
+  }
   for (const auto& [name, prefix] : model_.prefixes()) {
     if (has_changed_ || model_.is_due(prefix)) compare_entries(store, name);
   }

@@ -1,7 +1,7 @@
 // Executes the requests for keys that begin with '%' once more, in the agreed order and on a
 // NaiveHistory. It is a violation if the real store replies otherwise, has other entries after a
-// batch, uses the number of an entry twice, or has an index that differs from its keys. One thread
-// uses it.
+// batch, uses the number of an entry twice, could drop an entry too early by the true time, or has
+// an index that differs from its keys. One thread uses it.
 #pragma once
 
 #include <functional>
@@ -25,8 +25,8 @@ class HistoryCheck {
  public:
   using Query = CollectionCheck::Query;
 
-  explicit HistoryCheck(std::function<void(std::string)> violation)
-      : violation_(std::move(violation)) {}
+  HistoryCheck(std::function<void(std::string)> violation, std::function<UnixMs()> true_time)
+      : violation_(std::move(violation)), true_time_(std::move(true_time)) {}
 
   // The checker's own store calls these.
   void name_clients(ClientNames names) { names_ = std::move(names); }
@@ -52,6 +52,7 @@ class HistoryCheck {
   void compare_indexes(const kv::KvStore& store) const;
 
   std::function<void(std::string)> violation_;
+  std::function<UnixMs()> true_time_;
   ClientNames names_;
   NaiveHistory model_;
   std::map<Bytes, std::uint64_t> used_numbers_;  // by prefix

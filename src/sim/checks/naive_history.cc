@@ -54,14 +54,14 @@ NaiveHistory::Id NaiveHistory::revision(const Bytes& key) const {
 }
 
 void NaiveHistory::advance_time(TimeStep step) {
-  if (std::exchange(now_, step.now) == step.now || now_ <= step.unsettled + 5000) return;
+  if (std::exchange(now_, step.now) == step.now) return;
   const std::map<Bytes, Prefix> known = prefixes_;
   for (auto& [name, prefix] : prefixes_) {
     const UnixMs from = std::max(step.unsettled, prefix.start.first);
     auto late = prefix.entries |
                 std::views::filter([from](const Entry& entry) { return entry.id.first >= from; });
     const auto is_jump = [](const Entry& entry) { return entry.find("event") == "time-jump"; };
-    if (std::ranges::all_of(late, is_jump)) continue;
+    if (now_ <= from + 5000 || std::ranges::all_of(late, is_jump)) continue;
     for (Entry& entry : late) entry.latest = now_;
     add_entry(prefix, {"event", "time-jump", "from-ms", std::to_string(from)});
   }
@@ -200,6 +200,21 @@ void NaiveHistory::add_entry(Prefix& prefix, FlatReply fields) const {
 
 bool NaiveHistory::is_due(const Prefix& prefix) const {
   return !prefix.entries.empty() && prefix.entries.front().latest + prefix.keep_ms <= now_;
+}
+
+// An entry cannot leave before agreed time has passed the time from which it is kept.
+UnixMs NaiveHistory::end_batch(UnixMs true_time) {
+  UnixMs early = 0;
+  for (auto& [name, prefix] : prefixes_) {
+    for (Entry& entry : prefix.entries) {
+      if (!entry.true_time) entry.true_time = true_time;
+      const UnixMs made = std::min(*entry.true_time, now_);
+      if (made > entry.latest + early && entry.find("event") != "time-jump") {
+        early = made - entry.latest;
+      }
+    }
+  }
+  return early;
 }
 
 // A missing key loses its revision with the entry of its removal.

@@ -21,7 +21,8 @@ class NaiveHistory {
   struct Entry {
     Id id;
     FlatReply fields;
-    UnixMs latest = id.first;  // It is later if agreed time has jumped from there.
+    UnixMs latest = id.first;              // It is later if agreed time has jumped from there.
+    std::optional<UnixMs> true_time = {};  // of its batch
 
     std::optional<Bytes> find(const Bytes& name) const;
   };
@@ -50,6 +51,9 @@ class NaiveHistory {
   // Removes entries whose time has come, until `left` are left. It returns whether that is so.
   bool trim_to(const Bytes& prefix, std::size_t left);
   bool is_due(const Prefix& prefix) const;
+  // Gives new entries their true time. It returns by how much any entry could leave early, whatever
+  // its retention.
+  UnixMs end_batch(UnixMs true_time);
 
   const std::map<Bytes, Prefix>& prefixes() const { return prefixes_; }
   const Prefix* prefix_of(const Bytes& key) const;

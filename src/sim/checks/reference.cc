@@ -153,11 +153,20 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
   record(sequence, report);
   if (const Rules named(report.raise_rules()); !rules_.includes(named)) return raise(named);
   clocks_[report.client()] = report.clock_ms();
-  stamps_[report.client()] = std::min(report.stamp_ms(), agreed_);
+  const auto waiting = waiting_stamps_.find(report.client());
+  if (report.stamp_ms() > 0 &&
+      (waiting == waiting_stamps_.end() || report.clock_ms() < waiting->second.first)) {
+    waiting_stamps_[report.client()] = {report.clock_ms(), std::min(report.stamp_ms(), agreed_)};
+  }
   const UnixMs agreed = latest_of_quorum(clocks_, config, keys);
   if (ticks_ && !first_tick_ && agreed > agreed_) first_tick_ = agreed;
   agreed_ = std::max(agreed_, agreed);
   built_in_of(*service_).advance_time({agreed, settled_});
+  std::erase_if(waiting_stamps_, [this](const auto& one) {
+    const auto [clock, stamp] = one.second;
+    if (clock <= agreed_ + 2000) stamps_[one.first] = std::max(stamps_[one.first], stamp);
+    return clock <= agreed_ + 2000;
+  });
   settled_ = std::max(settled_, latest_of_quorum(stamps_, config, keys));
 }
 

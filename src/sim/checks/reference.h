@@ -100,8 +100,9 @@ class Reference {
   const state::ClientTable::Limits limits_;
   Rules rules_ = Rules::oldest();
   std::map<Bytes, Client> clients_;
-  std::map<Bytes, UnixMs> clocks_;  // by server
-  std::map<Bytes, UnixMs> stamps_;  // by server
+  std::map<Bytes, UnixMs> clocks_;                             // by server
+  std::map<Bytes, UnixMs> stamps_;                             // by server
+  std::map<Bytes, std::pair<UnixMs, UnixMs>> waiting_stamps_;  // each after its clock
   UnixMs agreed_ = 0;
   UnixMs settled_ = 0;
   bool ticks_ = false;

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "sim/cluster/wall_clocks.h"
+
 namespace steward::sim {
 namespace {
 
@@ -20,7 +22,8 @@ HistoryUsers::HistoryUsers(const Environment& environment, Random random)
     : env_(environment),
       random_(random),
       wants_crowd_(random_.below(4) == 0),
-      check_([this](std::string what) { env_.checker.violation(std::move(what)); }) {
+      check_([this](std::string what) { env_.checker.violation(std::move(what)); },
+             [this] { return WallClocks::kStart + static_cast<UnixMs>(env_.events.now() / 1ms); }) {
   env_.checker.compare_with(check_);
 }
 
