@@ -86,7 +86,7 @@ Response order(AuditedService& service, const Order& order) {
   Response response;
   *request.mutable_order() = order;
   const Bytes payload = request.SerializeAsString();
-  STEWARD_CHECK(response.ParseFromString(service.apply_from({kOperator, payload}, payload)));
+  STEWARD_CHECK(response.ParseFromString(service.apply_from({kOperator, payload, true}, payload)));
   STEWARD_CHECK(!response.has_error());
   return response;
 }
@@ -99,8 +99,10 @@ void run(std::uint64_t updates) {
   }
   std::map<PageKey, Bytes> pages;
   const auto make = [] {
-    return std::make_unique<AuditedService>(std::make_unique<kv::KvStore>(kv::HashKey{}),
-                                            AuditOptions{{kOperator}, 1'000'000});
+    auto made = std::make_unique<AuditedService>(std::make_unique<kv::KvStore>(kv::HashKey{}),
+                                                 AuditOptions{1'000'000});
+    made->set_roles({.inspectors = {kOperator}});
+    return made;
   };
   const auto service = make();
   execute(*service, true, updates, pages);

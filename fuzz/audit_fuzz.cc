@@ -21,9 +21,10 @@ const std::vector<Bytes> kClients{Bytes(32, 'e'), Bytes(32, 'a'), Bytes(32, 'b')
                                   Bytes(32, 'o')};  // the last gives orders
 
 std::unique_ptr<audit::AuditedService> fresh() {
-  auto service = std::make_unique<audit::AuditedService>(
-      std::make_unique<kv::KvStore>(kv::HashKey{1, 2, 3}),
-      audit::AuditOptions{{kClients.back()}, kHistory, kMemoryBytes});
+  auto service =
+      std::make_unique<audit::AuditedService>(std::make_unique<kv::KvStore>(kv::HashKey{1, 2, 3}),
+                                              audit::AuditOptions{kHistory, kMemoryBytes});
+  service->set_roles({.inspectors = {kClients.back()}});
   follow_rules(*service);
   return service;
 }
@@ -38,7 +39,7 @@ class Run {
     saved_.save(*service_);
     check(service_->query_from(client, payload));
     STEWARD_CHECK(service_->collect().empty());
-    check(service_->apply_from({client, payload}, payload));
+    check(service_->apply_from({client, payload, client == kClients.back()}, payload));
   }
 
   void reload() {

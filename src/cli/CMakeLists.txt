@@ -35,7 +35,9 @@ add_library(steward_verbs OBJECT
   cluster/command_file.cc cluster/key_copier.cc cluster/value_reader.cc cluster/notifications.cc
   cluster/lead.cc cluster/lead_target.cc
   status/build_status.cc status/verdict.cc status/wide_links.cc
-  history/corrections.cc history/history.cc history/history_client.cc history/history_text.cc)
+  history/corrections.cc history/history.cc history/history_client.cc history/history_text.cc
+  actions/action_steps.cc actions/action_text.cc actions/approve.cc actions/log.cc
+  client/value_text.cc cluster/single_points.cc proofs/proofs.cc)
 target_link_libraries(steward_verbs PUBLIC steward_options steward_process steward_gateway
   steward_service steward_config steward_accountability_files steward_archive
   nlohmann_json::nlohmann_json PkgConfig::liblz4 ZLIB::ZLIB)

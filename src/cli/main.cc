@@ -29,10 +29,12 @@ std::map<std::string, std::string> labels() {
       {"rules", "Show the cluster version"},        {"maxmemory", "Limit the size of the data"},
       {"scripts", "Choose allowed Lua scripts"},    {"acl", "Set who may do what"},
       {"backup", "Save the cluster's data"},        {"restore", "Restore a snapshot"},
-      {"verify", "Check a data directory"},         {"sim", "Simulate a cluster"},
+      {"verify", "Check a proof or a disk"},        {"sim", "Simulate a cluster"},
       {"measure", "Simulate its performance"},      {"graph", "Trace a compromise"},
       {"events", "Set keyspace notifications"},     {"budget", "Allow larger commands"},
       {"import", "Load from Redis or a backup"},    {"history", "Keep and undo key changes"},
+      {"approve", "Approve a pending action"},      {"run", "Run a command as operators"},
+      {"log", "Show what operators did"},           {"prove", "Get a signed answer"},
   };
 }
 
@@ -65,11 +67,15 @@ int main(int argc, char** argv) {
     steward::cli::add_notifications(program, exit_code);
     steward::cli::add_scripts(program, exit_code);
     steward::cli::add_acl(program, exit_code);
+    steward::cli::add_run(program, exit_code);
+    steward::cli::add_approve(program, exit_code);
     program.begin_group("to save and check its data");
+    steward::cli::add_log(program, exit_code);
     steward::cli::add_history(program, exit_code);
     steward::cli::add_backup(program, exit_code);
     steward::cli::add_restore(program, exit_code);
     steward::cli::add_import(program, exit_code);
+    steward::cli::add_prove(program, exit_code);
     steward::cli::add_verify(program, exit_code);
     program.begin_group("to simulate and analyse");
     steward::cli::add_sim(program, exit_code);

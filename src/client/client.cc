@@ -6,6 +6,7 @@
 #include "client/timers.h"
 #include "common/probe.h"
 #include "wire/body_size.h"
+#include "wire/claimed_result.h"
 #include "wire/limits.h"
 #include "wire/sessions.h"
 
@@ -89,6 +90,8 @@ void Client::sign_next(RequestId id, Request& request, Output& out) {
   update.set_packed(request.packed);
   update.set_restores(request.restores);
   update.set_reconfigures(request.reconfigures);
+  update.set_approves(request.approves);
+  update.set_nonce(request.nonce);
   update.set_origin(options_.origin);
   update.set_is_read(request.is_read);
   update.set_is_barrier(request.is_barrier);
@@ -182,6 +185,7 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
   }
   const RequestId id = *session->second.request;
   Request& request = requests_.at(id);
+  if (!request.nonce.empty() && !take_signature(from, reply, request)) return;
   request.answers[from] = answer;
   request.refusals.erase(from);
   if (believe_update(request.answers, options_.trust) != answer) return;
@@ -198,7 +202,28 @@ void Client::reply_received(ServerIndex from, const wire::Reply& reply, Output& 
     large_result_at_ = std::max(large_result_at_, reply.sequence());
   }
   if (request.on_refusal != Window::kNone) return take_timed_result(id, request, reply, out);
+  std::map<Bytes, Bytes> signatures;
+  for (const auto& [server, signature] : request.signatures) {
+    if (request.answers.at(server) == answer) signatures.insert(signature);
+  }
   complete(id, reply.result(), reply.sequence(), out);
+  if (!signatures.empty()) out.completions.back().signatures = std::move(signatures);
+}
+
+// A reply with a claim counts only with its signature, so the agreeing servers have all signed.
+bool Client::take_signature(ServerIndex from, const wire::Reply& reply, Request& request) {
+  if (request.answers.contains(from)) return false;
+  const auto claimed = wire::ClaimedResult::decode(reply.result());
+  if (claimed && claimed->claim.empty()) return true;
+  const auto key = claimed ? options_.claim_signer(from, reply.sequence(), claimed->claim,
+                                                   reply.claim_signature())
+                           : std::nullopt;
+  if (key) {
+    request.signatures[from] = {*key, reply.claim_signature()};
+  } else {
+    ++lies_[from];
+  }
+  return key.has_value();
 }
 
 void Client::take_timed_result(RequestId id, Request& request, const wire::Reply& reply,
@@ -333,6 +358,7 @@ void Client::change_servers(const Options& cluster) {
   options_.retry = cluster.retry;
   if (options_.margin > Duration(0)) options_.margin = cluster.margin;
   options_.bulk_times = cluster.bulk_times;
+  options_.claim_signer = cluster.claim_signer;
   options_.query_timeout = cluster.query_timeout;
   if (options_.few_timeout > Duration(0)) options_.few_timeout = cluster.few_timeout;
   servers_ = Servers(options_.trust);

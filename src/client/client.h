@@ -46,6 +46,10 @@ using Token = std::uint64_t;  // the host's name of a request
 using RequestId = std::uint64_t;
 using TimerId = std::uint64_t;
 
+// It returns the server's key if this is its signature on that claim.
+using ClaimSigner = std::function<std::optional<Bytes>(ServerIndex server, Sequence position,
+                                                       BytesView claim, BytesView signature)>;
+
 struct Options {
   Bytes client;  // public key
   Trust trust{{SiteTrust()}};
@@ -68,6 +72,7 @@ struct Options {
   // The least margin of a write's window. With 0, no write has a window.
   Duration margin{0};
   std::optional<wire::BulkTimes> bulk_times = {};  // Large writes get so much more.
+  ClaimSigner claim_signer = {};                   // It is needed for prove().
 };
 
 // What becomes of a write that is ordered too late or too early (docs/protocols/windows.md), or
@@ -102,6 +107,7 @@ struct Completion {
   Token token = 0;
   Result<Bytes> result;
   Sequence sequence = 0;  // state the result is from: min_sequence of reads that must not be older
+  std::map<Bytes, Bytes> signatures = {};  // on the claim in the result, by the keys of the servers
 };
 
 struct Output {
@@ -137,6 +143,18 @@ class Client {
   // An operator's: `step` is a ChangeStep.
   void reconfigure(Bytes step, Token token, Duration deadline, Output& out) {
     begin_update({.token = token, .payload = std::move(step), .reconfigures = true}, deadline, out);
+  }
+  // An operator's or auditor's: `step` is an ActionStep. `only_asks` is as in order_read().
+  void act(Bytes step, bool only_asks, Token token, Duration deadline, Output& out) {
+    begin_update(
+        {.token = token, .payload = std::move(step), .approves = true, .is_read = only_asks},
+        deadline, out);
+  }
+  // It orders a read, whose result is a wire::ClaimedResult. `nonce` is not empty.
+  void prove(Bytes payload, Bytes nonce, Token token, Duration deadline, Output& out) {
+    begin_update(
+        {.token = token, .payload = std::move(payload), .nonce = std::move(nonce), .is_read = true},
+        deadline, out);
   }
   void query(Bytes payload, Sequence min_sequence, Token token, Duration deadline, Output& out,
              bool packed = false);
@@ -209,6 +227,9 @@ class Client {
     bool packed = false;
     bool restores = false;
     bool reconfigures = false;
+    bool approves = false;
+    Bytes nonce = {};
+    std::map<ServerIndex, std::pair<Bytes, Bytes>> signatures = {};  // each after its key
     bool is_barrier = false;
     Window on_refusal = Window::kNone;
     Duration asked_at{0};  // The window is around this moment.
@@ -264,6 +285,7 @@ class Client {
     // Forgets which servers were given the update, and what they have said.
     void forget_servers() {
       answers.clear();
+      signatures.clear();
       holders = {};
       chosen.reset();
       refusals = {};
@@ -306,6 +328,7 @@ class Client {
   bool round_is_over(const Request& request) const;
   void query_is_late(RequestId id, Request& request, Output& out);
   void reply_received(ServerIndex from, const wire::Reply& reply, Output& out);
+  bool take_signature(ServerIndex from, const wire::Reply& reply, Request& request);
   Sequence last_unawaited() const;
   bool owes_acknowledgement() const { return large_result_at_ > acknowledged_; }
   void take_timed_result(RequestId id, Request& request, const wire::Reply& reply, Output& out);

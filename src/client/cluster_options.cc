@@ -101,4 +101,17 @@ ReadReceipt receipt_reader(const ClusterConfig& config, SiteId site,
   };
 }
 
+ClaimSigner claim_checker(const ClusterConfig& config, SiteId site,
+                          std::shared_ptr<const crypto::KeyDirectory> keys) {
+  return [config, servers = servers_for(config, site), keys = std::move(keys)](
+             ServerIndex server, Sequence position, BytesView claim, BytesView signature) {
+    const ServerId id = servers.at(server);
+    const Bytes& key = keys->sites[id.site].member(id.server);
+    const bool holds =
+        config.sites[id.site].holds_state(id.server) &&
+        keys->signatures->verify(key, wire::claim_statement(*keys, position, claim), signature);
+    return holds ? std::optional(key) : std::nullopt;
+  };
+}
+
 }  // namespace steward::client

@@ -20,6 +20,10 @@ Options options_for(const ClusterConfig& config, SiteId site);
 ReadReceipt receipt_reader(const ClusterConfig& config, SiteId site,
                            std::shared_ptr<const crypto::KeyDirectory> keys);
 
+// The `claim_signer` of its options.
+ClaimSigner claim_checker(const ClusterConfig& config, SiteId site,
+                          std::shared_ptr<const crypto::KeyDirectory> keys);
+
 // A quorum of servers in a quorum of sites has each acknowledged write, and those sites may be the
 // smallest ones. As in Redis, the first copy does not count as a replica.
 std::uint32_t write_replicas(const ClusterConfig& config);

@@ -108,6 +108,7 @@ enum class Feature : std::uint8_t {
   kNamedRepeats,
   kStreams,
   kKeyHistory,
+  kApprovals,
   kCount,
 };
 
@@ -279,6 +280,8 @@ inline constexpr std::array<FeatureRow, static_cast<std::size_t>(Feature::kCount
      "A site's timers send only the names of late updates, and ask for no batches."},
     {Feature::kStreams, 10, "The key-value store has streams."},
     {Feature::kKeyHistory, 10, "The key-value store keeps the history of chosen prefixes."},
+    {Feature::kApprovals, 10,
+     "An admin command needs as many operators as a change does, and enters the log of actions."},
 }};
 
 // New clusters begin with these rules, and servers serve clients under no others.

@@ -55,9 +55,13 @@ std::string fingerprint_sheet(const ClusterKeys& cluster) {
   }
   if (!directory.clients.empty()) out += "\n";
   for (std::size_t i = 0; i < directory.clients.size(); ++i) {
-    const bool is_operator = directory.is_operator(directory.clients[i]);
-    out += line((is_operator ? "operator " : "client ") + cluster.directory.client_names[i],
-                fingerprint(directory.clients[i]));
+    const Bytes& key = directory.clients[i];
+    const char* const other = directory.is_auditor(key) ? "auditor " : "client ";
+    out += line((directory.is_operator(key) ? "operator " : other) + directory.client_names[i],
+                fingerprint(key));
+  }
+  if (directory.operators_needed > 1) {
+    out += line("operators needed", std::to_string(directory.operators_needed));
   }
   return out;
 }

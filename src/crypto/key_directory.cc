@@ -64,12 +64,15 @@ Digest KeyDirectory::cluster_id() const {
   if (!covered_name) return sha256_parts({"steward/cluster-id-1", keys});
   append_framed(keys, *covered_name);
   for (const SiteKeys& site : sites) append_framed(keys, site.first_digest());
-  if (!has_executors()) return sha256_parts({"steward/cluster-id-2", keys});
+  if (!has_executors() && !has_further_roles()) return sha256_parts({"steward/cluster-id-2", keys});
   for (const SiteKeys& site : sites) {
     append_u32(keys, static_cast<std::uint32_t>(site.executors.size()));
     for (const Bytes& executor : site.executors) append_framed(keys, executor);
   }
-  return sha256_parts({"steward/cluster-id-3", keys});
+  if (!has_further_roles()) return sha256_parts({"steward/cluster-id-3", keys});
+  append_u32(keys, operators_needed);
+  for (const Bytes& client : clients) append_u8(keys, is_auditor(client) ? 1 : 0);
+  return sha256_parts({"steward/cluster-id-4", keys});
 }
 
 bool KeyDirectory::has_executors() const {
@@ -95,6 +98,10 @@ bool KeyDirectory::is_operator(BytesView public_key) const {
 
 bool KeyDirectory::is_reader(BytesView public_key) const {
   return std::ranges::find(readers, public_key) != readers.end();
+}
+
+bool KeyDirectory::is_auditor(BytesView public_key) const {
+  return std::ranges::contains(auditors, public_key);
 }
 
 std::string KeyDirectory::with_names(std::string line) const {

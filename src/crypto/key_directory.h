@@ -41,11 +41,12 @@ struct KeyDirectory {
   std::uint32_t rules = 0;       // with which the cluster or epoch began (common/features.h)
   std::shared_ptr<const SignatureVerifier> signatures;
   std::optional<std::string> covered_name = {};  // the cluster's, where the id covers everything
-  // These four are set once the configuration has changed (docs/protocols/epochs.md).
+  // These two are set once the configuration has changed (docs/protocols/epochs.md).
   std::optional<Digest> first_id = {};  // It remains the cluster's id.
   Bytes epoch_id = {};
-  std::uint32_t operators_needed = 1;  // to sign the next change
+  std::uint32_t operators_needed = 1;  // to sign the next change, or an action
   std::vector<Bytes> readers = {};     // those of `clients` that may not write
+  std::vector<Bytes> auditors = {};    // likewise, but they see what operators see
 
   // The cluster's id: digest over every key in canonical order, and over who is an operator. Since
   // there are rules, over these and the names of clients, too. With `covered_name`, over that and
@@ -60,6 +61,12 @@ struct KeyDirectory {
   bool is_client(BytesView public_key) const;
   bool is_operator(BytesView public_key) const;
   bool is_reader(BytesView public_key) const;
+  bool is_auditor(BytesView public_key) const;
+  bool may_inspect(BytesView key) const { return is_operator(key) || is_auditor(key); }
+  // Whether it is one of several operators that are required.
+  bool needs_approval(BytesView key) const { return operators_needed > 1 && is_operator(key); }
+  // Whether cluster.pub needs its sixth format, and the id covers these roles.
+  bool has_further_roles() const { return operators_needed > 1 || !auditors.empty(); }
   std::string client_name(std::size_t index) const {
     return index < client_names.size() ? client_names[index] : "client-" + std::to_string(index);
   }

@@ -15,11 +15,13 @@ namespace {
 using nlohmann::json;
 
 // The first without, the second with "rules", the third with an id that covers all of it, the
-// fourth with executors. Stored key folders have all four.
+// fourth with executors, the fifth with auditors or several required operators. Stored key folders
+// have all five.
 constexpr char kClusterFormat[] = "steward cluster keys 2";
 constexpr char kClusterFormatWithRules[] = "steward cluster keys 3";
 constexpr char kClusterFormatCovered[] = "steward cluster keys 4";
 constexpr char kClusterFormatWithExecutors[] = "steward cluster keys 5";
+constexpr char kClusterFormatWithRoles[] = "steward cluster keys 6";
 constexpr char kServerFormat[] = "steward server key 2";
 // A server's key has this format if its cluster.pub has a version entry.
 constexpr char kServerFormatWithVersion[] = "steward server key 3";
@@ -75,6 +77,7 @@ Status read_covered(const json& entry, SiteKeys& site) {
 bool covers_rules(std::uint32_t number) { return Rules(number).has(Feature::kRulesInClusterId); }
 
 const char* format_of(const KeyDirectory& directory) {
+  if (directory.has_further_roles()) return kClusterFormatWithRoles;
   if (directory.has_executors()) return kClusterFormatWithExecutors;
   if (directory.covered_name) return kClusterFormatCovered;
   return covers_rules(directory.rules) ? kClusterFormatWithRules : kClusterFormat;
@@ -97,6 +100,16 @@ Status read_clients(const json& entries, ClusterKeys& keys) {
     if (flag_at(entry, "operator")) keys.directory.operators.push_back(*public_key);
   }
   return {};
+}
+
+// The clients have been read. No older id covers these roles, so no older format has them.
+Status read_roles(const json& file, const json& clients, KeyDirectory& directory) {
+  for (std::size_t i = 0; i < clients.size(); ++i) {
+    if (flag_at(clients[i], "auditor")) directory.auditors.push_back(directory.clients[i]);
+  }
+  directory.operators_needed = number_at(file, "operators_needed").value_or(0);
+  if (directory.operators_needed > 0) return {};
+  return bad_input("it needs \"operators_needed\"");
 }
 
 // Sees that a secret file belongs to `cluster`.
@@ -194,7 +207,9 @@ Result<ClusterKeys> load_cluster_keys(const std::string& path) {
   const Result<SecretBytes> content = read_public_file(path);
   if (!content) return content.error();
   Result<std::unique_ptr<KeyDocument>> document =
-      KeyDocument::parse(path, content->view(), kClusterFormatWithExecutors);
+      KeyDocument::parse(path, content->view(), kClusterFormatWithRoles);
+  const bool has_roles = document.ok();
+  if (!document) document = KeyDocument::parse(path, content->view(), kClusterFormatWithExecutors);
   if (!document) document = KeyDocument::parse(path, content->view(), kClusterFormatCovered);
   const bool covered = document.ok();
   if (!covered) document = KeyDocument::parse(path, content->view(), kClusterFormatWithRules);
@@ -220,6 +235,10 @@ Result<ClusterKeys> load_cluster_keys(const std::string& path) {
     keys.directory.sites.push_back(std::move(*site));
   }
   if (const Status status = read_clients(*clients, keys); !status) {
+    return malformed(path, status.error().message);
+  }
+  if (const Status status = has_roles ? read_roles(value, *clients, keys.directory) : Status();
+      !status) {
     return malformed(path, status.error().message);
   }
   if (has_rules) {
@@ -336,6 +355,7 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
     clients.push_back({{"name", directory.client_names[i]},
                        {"operator", directory.is_operator(directory.clients[i])},
                        {"key", to_hex(directory.clients[i])}});
+    if (directory.is_auditor(directory.clients[i])) clients.back()["auditor"] = true;
   }
   json object = {{"format", format_of(directory)},
                  {"cluster", cluster.cluster},
@@ -343,6 +363,7 @@ Status write_cluster_keys(const std::string& path, const ClusterKeys& cluster) {
                  {"sites", sites},
                  {"clients", clients}};
   if (covers_rules(directory.rules)) object["rules"] = directory.rules;
+  if (directory.has_further_roles()) object["operators_needed"] = directory.operators_needed;
   return write_new_file(path, object.dump(2) + "\n", kPublicFileMode);
 }
 

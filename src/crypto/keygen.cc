@@ -33,8 +33,13 @@ Status check_spec(const ClusterKeySpec& spec) {
                        " or a later one");
     }
   }
+  if (spec.operators_needed == 0 ||
+      spec.operators_needed > std::max<std::size_t>(spec.operators.size(), 1)) {
+    return bad_input("the number of required operators must be from 1 to " +
+                     std::to_string(spec.operators.size()) + ": name more with --operator");
+  }
   std::set<std::string> names;
-  for (const auto* list : {&spec.clients, &spec.operators}) {
+  for (const auto* list : {&spec.clients, &spec.operators, &spec.auditors}) {
     for (const std::string& client : *list) {
       if (!is_key_name(client)) {
         return bad_input("the client name \"" + client +
@@ -101,6 +106,11 @@ Result<Secrets> make_all(const ClusterKeySpec& spec, const KeygenProgress& progr
     make_client(secrets, name);
     directory.operators.push_back(directory.clients.back());
   }
+  for (const std::string& name : spec.auditors) {
+    make_client(secrets, name);
+    directory.auditors.push_back(directory.clients.back());
+  }
+  directory.operators_needed = spec.operators_needed;
   return secrets;
 }
 

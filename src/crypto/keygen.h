@@ -22,6 +22,8 @@ struct ClusterKeySpec {
   std::vector<std::string> clients;    // names (is_key_name), distinct
   std::vector<std::string> operators;  // likewise: clients that may give orders
   std::uint32_t rules = kNewestRules;  // with which it begins
+  std::vector<std::string> auditors = {};
+  std::uint32_t operators_needed = 1;
 };
 
 // Which site's key is being searched, and how many prime candidates were tried for it (0: begun).

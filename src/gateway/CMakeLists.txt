@@ -3,7 +3,7 @@ steward_library(gateway
     foreign.cc resp.cc
     commands/acl_commands.cc commands/command_guard.cc
     commands/config_commands.cc commands/describe.cc commands/local_commands.cc
-    commands/login_commands.cc commands/replies.cc commands/selection.cc
+    commands/login_commands.cc commands/replies.cc commands/selection.cc commands/proofs.cc
     connection/backlog.cc connection/blocking_pop.cc connection/stream_tails.cc
     connection/buffers.cc connection/client.cc
     connection/common.cc connection/connection.cc connection/element_returns.cc

@@ -11,6 +11,7 @@
 #include "gateway/commands/command_row.h"
 #include "gateway/foreign.h"
 #include "service/request/kv.pb.h"
+#include "service/request/resp_writer.h"
 #include "wire/limits.h"
 
 namespace steward::gateway {
@@ -77,12 +78,10 @@ class RequestParser {
 // Splits an inline request as Redis does, with "…" and '…' quoting. nullopt: quotes do not close.
 std::optional<std::vector<Bytes>> split_inline(std::string_view line);
 
-enum class Protocol { kResp2 = 2, kResp3 = 3 };
-
-// Appends the reply as the wire wants it.
-void write_value(const kv::Value& value, Protocol protocol, Bytes& out);
-void write_array_header(std::size_t size, Bytes& out);
-void write_bulk(BytesView text, Bytes& out);
-Bytes error_line(std::string_view message);  // The message starts with its code.
+using kv::error_line;
+using kv::Protocol;
+using kv::write_array_header;
+using kv::write_bulk;
+using kv::write_value;
 
 }  // namespace steward::gateway

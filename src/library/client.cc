@@ -125,6 +125,17 @@ class Client::Impl {
     packer_->add(kind, std::move(payload), std::move(answered));
   }
 
+  // A user's service would give such a key an empty result, which could pass for its answer.
+  void ask_service(gateway::Packer::Kind kind, Bytes payload, Done<Bytes> done) {
+    const connect::ClusterBackendOptions& own = backend_->options();
+    if (!own.directory->needs_approval(own.signer->public_key())) {
+      return ask(kind, std::move(payload), std::move(done));
+    }
+    done(Error{ErrorCode::kPermission,
+               "this key is one of several required operators, and has no right to data: use a "
+               "client's key, or `steward run --payload`"});
+  }
+
   void command(std::vector<Bytes> words, Done<CommandReply> done) {
     kv::Command command;
     for (Bytes& word : words) command.add_args(std::move(word));
@@ -223,13 +234,13 @@ Client::~Client() = default;
 
 void Client::submit(Bytes payload, Done<Bytes> done) {
   impl_->post([payload = std::move(payload), done = std::move(done)](Impl& impl) mutable {
-    impl.ask({.update = true}, std::move(payload), std::move(done));
+    impl.ask_service({.update = true}, std::move(payload), std::move(done));
   });
 }
 
 void Client::query(Bytes payload, Done<Bytes> done) {
   impl_->post([payload = std::move(payload), done = std::move(done)](Impl& impl) mutable {
-    impl.ask({.update = false}, std::move(payload), std::move(done));
+    impl.ask_service({.update = false}, std::move(payload), std::move(done));
   });
 }
 

@@ -25,12 +25,9 @@ std::unique_ptr<StateMachine> make_service(const ClusterConfig& config,
     return std::make_unique<audit::StoreWithoutGraph>(hash_key(directory));
   }
   auto store = std::make_unique<kv::KvStore>(hash_key(directory));
-  const auto& operators = directory.operators;
   return std::make_unique<audit::AuditedService>(
-      std::move(store), audit::AuditOptions{{operators.begin(), operators.end()},
-                                            config.accountability.history,
-                                            config.accountability.memory_bytes,
-                                            epoch});
+      std::move(store), audit::AuditOptions{config.accountability.history,
+                                            config.accountability.memory_bytes, epoch});
 }
 
 int run_server(const ServerFlags& flags, const WrapStateMachine& wrap) {

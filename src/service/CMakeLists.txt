@@ -5,6 +5,7 @@ steward_library(service
     audit/audited_service.cc audit/execution_trace.cc audit/history.cc audit/last_writers.cc
     audit/legacy/writer_buckets.cc audit/member_writers.cc audit/paged_log.cc audit/questions.cc
     audit/regeneration.cc audit/request_form.cc audit/reserve.cc audit/store_without_graph.cc
+    audit/outcome.cc
     commands/algebra_commands.cc commands/call.cc commands/collection_call.cc
     commands/command_table.cc commands/expiry_commands.cc commands/key_commands.cc
     commands/list_commands.cc commands/member_commands.cc commands/message_commands.cc
@@ -24,7 +25,7 @@ steward_library(service
     messages/message_log.cc messages/publisher.cc messages/topic_index.cc messages/wild_parts.cc
     request/blocking.cc request/checked_command.cc request/glob.cc request/key_hash.cc
     request/long_float.cc request/reply.cc request/scan_options.cc request/scores.cc
-    request/stream_id.cc request/stream_read.cc request/unsupported.cc
+    request/stream_id.cc request/stream_read.cc request/unsupported.cc request/resp_writer.cc
     store/admin_commands.cc store/footprint.cc store/kv_store.cc store/parsed_request.cc
     store/request_runner.cc store/sender_times.cc
   DEPS steward_records steward_accountability steward_script Boost::headers PkgConfig::sodium

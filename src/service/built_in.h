@@ -7,11 +7,13 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "common/bytes.h"
 #include "common/result.h"
 #include "common/time.h"
+#include "crypto/key_directory.h"
 #include "steward/state_machine.h"
 #include "wire/signals.h"
 
@@ -22,6 +24,20 @@ inline constexpr std::size_t kRemovedEachBatch = 1024;
 
 // The names of the clients, by their public keys. A key never changes its name.
 using ClientNames = std::map<Bytes, std::string, std::less<>>;
+
+// The public keys that have a role in this epoch.
+struct ClientRoles {
+  std::set<Bytes, std::less<>> inspectors = {};       // operators and auditors
+  std::set<Bytes, std::less<>> joint_operators = {};  // all operators, if several are required
+};
+
+inline ClientRoles roles_in(const crypto::KeyDirectory& keys) {
+  ClientRoles roles;
+  roles.inspectors.insert_range(keys.operators);
+  roles.inspectors.insert_range(keys.auditors);
+  if (keys.operators_needed > 1) roles.joint_operators.insert_range(keys.operators);
+  return roles;
+}
 
 // Whose access rules are in force after a restore. Before Feature::kChosenRestoreRules it is always
 // kClusterIfAny: a cluster without any rule takes the snapshot's.
@@ -92,10 +108,20 @@ class BuiltInService {
 
   // Servers call it before any request.
   virtual void name_clients(const ClientNames& /*names*/) {}
+  virtual void set_roles(const ClientRoles& /*roles*/) {}  // The same holds here.
   // Whether the key's rule allows it to see all that a snapshot or the graph would show.
   virtual bool may_read_everything(BytesView /*client*/) const { return true; }
   // How many commands and subscriptions this instance has refused. It is no part of the state.
   virtual std::uint64_t refusals() const { return 0; }
+
+  // --- These two describe the update that has just returned `result`.
+
+  // Its first error, for the log of actions. It is part of Feature::kApprovals.
+  virtual Bytes error_in(BytesView /*payload*/, BytesView /*result*/) const { return {}; }
+  // It is empty unless the update is a read that can be proved (docs/protocols/proofs.md).
+  virtual Bytes claim_of(BytesView /*nonce*/, BytesView /*payload*/, BytesView /*result*/) const {
+    return {};
+  }
 
   // --- Restores (docs/protocols/storage.md#restoring). Every answer depends on the replicated
   // state alone, and its words are part of Feature::kRestoreIntoEmptyStore.

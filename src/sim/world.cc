@@ -18,16 +18,14 @@ constexpr kv::HashKey kHashKey{};
 
 // Servers run these services.
 decltype(Environment::new_state_machine) state_machines(const NewStateMachine& own) {
-  return [own](const ClusterConfig& config, const crypto::KeyDirectory& keys,
+  return [own](const ClusterConfig& config, const crypto::KeyDirectory& /*keys*/,
                std::uint32_t epoch) -> std::unique_ptr<StateMachine> {
     if (own) return own();
     if (!config.accountability.enabled) return std::make_unique<audit::StoreWithoutGraph>(kHashKey);
     auto store = std::make_unique<kv::KvStore>(kHashKey);
     return std::make_unique<audit::AuditedService>(
-        std::move(store), audit::AuditOptions{{keys.operators.begin(), keys.operators.end()},
-                                              config.accountability.history,
-                                              config.accountability.memory_bytes,
-                                              epoch});
+        std::move(store), audit::AuditOptions{config.accountability.history,
+                                              config.accountability.memory_bytes, epoch});
   };
 }
 
@@ -48,6 +46,7 @@ Result<std::unique_ptr<World>> World::make(const ClusterConfig& config,
 
 World::World(const ClusterConfig& config, const WorldOptions& options, ClusterKeys keys)
     : config_(config),
+      runs_store_(!options.service),
       costs_(options.costs),
       tell_(options.tell),
       keys_(std::move(keys)),

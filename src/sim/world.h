@@ -93,6 +93,7 @@ class World {
   FaultInjector& faults() { return faults_; }
   EpochDriver& epoch_driver() { return epoch_driver_; }
 
+  bool runs_store() const { return runs_store_; }          // and no service of WorldOptions
   const ClusterConfig& config() const { return config_; }  // It stays that of the first epoch.
   const ClusterKeys& keys() const { return keys_; }
   Network& network() { return network_; }
@@ -109,6 +110,7 @@ class World {
   // The order of these members is part of what a seed means. It decides the forks of `random_`, and
   // the order of the events that constructors schedule for the same time.
   const ClusterConfig config_;
+  const bool runs_store_;
   const Costs costs_;
   const std::function<void(Duration at, const std::string& what)> tell_;
   const ClusterKeys keys_;

@@ -1,6 +1,6 @@
 steward_library(wire SOURCES batch.cc offence.cc schema.cc signing.cc DEPS steward_crypto steward_common)
-set(protos agreement.proto client.proto envelope.proto epoch.proto hierarchy.proto pace.proto
-  site.proto state.proto trusted.proto)
+set(protos action.proto agreement.proto client.proto envelope.proto epoch.proto hierarchy.proto
+  pace.proto site.proto state.proto trusted.proto)
 steward_proto(steward_wire ${protos} description.proto link.proto restore.proto)
 
 # What the messages in envelopes consist of, in protoc's words, becomes part of the library (schema.h).

@@ -30,6 +30,10 @@ inline constexpr std::size_t kMaxRenewalMessageBytes = kMaxDealBytes + (1 << 10)
 inline constexpr std::size_t kMaxLeafPath = 16;  // hashes from a leaf to its root
 // All changes that wait for approval. Each operator can take the room of one.
 inline constexpr std::size_t kMaxProposedBytes = 3 << 20;
+inline constexpr std::size_t kMaxLoggedBytes = 64
+                                               << 10;  // The log has the digest of a larger action.
+inline constexpr std::size_t kMaxNonceBytes = 128;     // of a proof
+inline constexpr std::size_t kMaxClaimBytes = 1 << 20;        // its nonce, time, command and reply
 inline constexpr std::size_t kMaxChangeBytes = 512 << 10;     // a change of the configuration
 inline constexpr std::size_t kMaxFoundingBytes = 256 << 10;   // All voters' tickets fit, signed.
 inline constexpr std::size_t kMaxGuestFrameBytes = 32 << 10;  // an EpochRequest

@@ -23,6 +23,15 @@ Bytes tagged(std::string_view tag, const Domain& domain) {
   return out;
 }
 
+constexpr std::string_view kChangeTag = "steward/change";
+constexpr std::string_view kActionTag = "steward/action";
+
+Bytes before_update_digest(const Domain& domain) {
+  Bytes out = tagged("steward/client-digest", domain.cluster_id);
+  append_u64(out, domain.epoch);
+  return out;
+}
+
 void append_state(Bytes& out, const SharedState& state) {
   append_u64(out, state.position());
   append_framed(out, state.digest());
@@ -56,9 +65,7 @@ Bytes server_statement(const Domain& domain, Kind kind, ServerId sender, BytesVi
 }
 
 Bytes client_statement(const Domain& domain, BytesView update) {
-  Bytes out = tagged("steward/client-digest", domain.cluster_id);
-  append_u64(out, domain.epoch);
-  return out.append(crypto::sha256(update).view());
+  return before_update_digest(domain).append(crypto::sha256(update).view());
 }
 
 Bytes whole_update_statement(const Domain& domain, BytesView update) {
@@ -109,7 +116,24 @@ Bytes renewal_context(const Domain& domain, SiteId site, std::uint64_t share_epo
 }
 
 Bytes change_statement(BytesView cluster_id, BytesView change) {
-  return tagged("steward/change", cluster_id) + crypto::sha256(change).str();
+  return tagged(kChangeTag, cluster_id) + crypto::sha256(change).str();
+}
+
+Bytes action_statement(BytesView cluster_id, BytesView action) {
+  return tagged(kActionTag, cluster_id) + crypto::sha256(action).str();
+}
+
+Bytes logged_statement(const Domain& domain, const LogEntry& entry) {
+  if (entry.kind() == ENTRY_COMMAND) return before_update_digest(domain) + entry.digest();
+  const std::string_view tag = entry.kind() == ENTRY_ACTION ? kActionTag : kChangeTag;
+  return tagged(tag, domain.cluster_id) + entry.digest();
+}
+
+Bytes claim_statement(const crypto::KeyDirectory& epoch, Sequence position, BytesView claim) {
+  Bytes out = tagged("steward/claim", epoch.cluster_id().view());
+  append_framed(out, epoch.epoch_id);
+  append_u64(out, position);
+  return out.append(crypto::sha256(claim).view());
 }
 
 static void append_ticket(Bytes& out, const Ticket& ticket) {

@@ -9,6 +9,7 @@
 #include "common/ids.h"
 #include "crypto/key_directory.h"
 #include "crypto/sha256.h"
+#include "wire/action.pb.h"
 #include "wire/client.pb.h"
 #include "wire/envelope.pb.h"
 #include "wire/site.pb.h"
@@ -53,6 +54,13 @@ Bytes ready_statement(BytesView cluster_id, BytesView change, const SharedState&
                       const Absentees* absent = nullptr, const Ticket* ticket = nullptr);
 // What a member signs when it has stored the final state of an epoch.
 Bytes end_statement(BytesView cluster_id, const EpochEnd& end);
+
+// What an operator signs of an encoded Action, which names its epoch too.
+Bytes action_statement(BytesView cluster_id, BytesView action);
+// What the signatures of an entry cover. It needs only the entry's kind and digest.
+Bytes logged_statement(const Domain& domain, const LogEntry& entry);
+// What a server signs to say that it has given this answer at that position.
+Bytes claim_statement(const crypto::KeyDirectory& epoch, Sequence position, BytesView claim);
 
 using Tickets = google::protobuf::RepeatedPtrField<Ticket>;
 // It is empty if there are no tickets.

@@ -30,8 +30,9 @@ inline std::set<std::string> names_of_commands() {
 inline Store make_store(Rules rules) { return kv::new_store(rules); }
 
 inline std::unique_ptr<Graph> make_graph(Rules rules) {
-  auto graph = std::make_unique<Graph>(std::make_unique<Store>(kv::HashKey{}),
-                                       audit::AuditOptions{{kOperator}, 1000});
+  auto graph =
+      std::make_unique<Graph>(std::make_unique<Store>(kv::HashKey{}), audit::AuditOptions{1000});
+  graph->set_roles({.inspectors = {kOperator}});
   follow_rules(*graph, rules);
   return graph;
 }
@@ -74,7 +75,7 @@ inline std::string in_words(const audit::Touched& touched) {
 inline std::string footprint_of(const Store& store, const Bytes& client, const Bytes& payload,
                                 Rules rules) {
   STEWARD_CHECK(store.rules().is(rules));
-  return in_words(store.permitted_footprint(store, client, kv::ParsedRequest(payload))) +
+  return in_words(store.permitted_footprint(store, {client, {}}, kv::ParsedRequest(payload))) +
          (kv::is_divisible(payload) ? " divisible" : "");
 }
 

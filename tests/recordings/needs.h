@@ -104,6 +104,7 @@ inline constexpr Need kNeeds[] = {
     {"change", Feature::kTickets},
     {"stream", Feature::kStreams},
     {"revision", Feature::kKeyHistory},
+    {"change", Feature::kApprovals, Difference::kCheckpoint},
 };
 
 }  // namespace steward::recordings

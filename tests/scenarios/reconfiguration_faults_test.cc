@@ -339,11 +339,10 @@ class ChangeMeetsRegeneration : public ChangeMeetsFault {
   void SetUp() override {
     ClusterConfig config = test_cluster(1, 4);
     config.accountability.enabled = true;
-    const Bytes first = make_keys(config, Crypto::kIdeal, 1, 0)->clients[0]->public_key();
     WorldOptions options;
-    options.service = [this, first] {
+    options.service = [this] {
       auto service = std::make_unique<audit::AuditedService>(
-          std::make_unique<kv::KvStore>(kv::HashKey{}), audit::AuditOptions{{first}});
+          std::make_unique<kv::KvStore>(kv::HashKey{}), audit::AuditOptions{});
       services_.push_back(service.get());
       return service;
     };

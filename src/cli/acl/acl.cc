@@ -25,7 +25,9 @@ constexpr const char* kAclHelp =
     "allow it. A compromised gateway can claim to be any user, so only the rule of\n"
     "its key confines it. A key without a rule is not limited, and clients that do\n"
     "not log in are the user `default`, who at first may do everything. Only an\n"
-    "operator can use this command. `steward acl set --help` has examples.";
+    "operator can change rules, and an auditor can see them too. Where several\n"
+    "operators are required, an operator's key without a rule has no right to data.\n"
+    "`steward acl set --help` has examples.";
 
 constexpr const char* kAclSetHelp =
     "Create or change the rule of a user or of a client key.\n"
@@ -89,7 +91,8 @@ struct AclFlags {
 
 // Returns the rules after the order.
 Result<kv::RuleSet> submit_rules_order(const AclFlags& flags, const kv::RulesOrder& order) {
-  if (Status allowed = check_operator(flags.client.connection); !allowed) return allowed.error();
+  const auto check = order.ByteSizeLong() == 0 ? check_operator_or_auditor : check_operator;
+  if (Status allowed = check(flags.client.connection); !allowed) return allowed.error();
   kv::Request request;
   request.set_rules_order(order.SerializeAsString());
   const auto response = submit_store_order(flags.client, request);

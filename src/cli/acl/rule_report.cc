@@ -17,6 +17,8 @@ namespace {
 struct KeyStanding {
   bool exists = false;
   bool is_operator = false;
+  bool is_auditor = false;
+  bool needs_approval = false;
 };
 
 // These are the cluster's keys, and those that only have a rule.
@@ -25,7 +27,10 @@ std::map<std::string, KeyStanding> standings_of(const kv::RuleSet& rules,
   std::map<std::string, KeyStanding> all;
   for (const kv::NamedRule& one : rules.clients()) all[one.name()] = {};
   for (std::size_t i = 0; i < keys.clients.size(); ++i) {
-    all[keys.client_name(i)] = {.exists = true, .is_operator = keys.is_operator(keys.clients[i])};
+    all[keys.client_name(i)] = {.exists = true,
+                                .is_operator = keys.is_operator(keys.clients[i]),
+                                .is_auditor = keys.is_auditor(keys.clients[i]),
+                                .needs_approval = keys.needs_approval(keys.clients[i])};
   }
   return all;
 }
@@ -42,6 +47,8 @@ void print_user_rule(const std::string& name, const kv::AccessRule& rule) {
 
 void print_key_rule(const std::string& name, const kv::AccessRule* rule, KeyStanding standing) {
   const char* role = standing.is_operator ? " (an operator)" : "";
+  if (standing.is_auditor) role = " (an auditor)";
+  if (standing.needs_approval && rule == nullptr) role = " (an operator, with no right to data)";
   fmt::print("key {} {}{}\n", name,
              rule == nullptr ? "has no rule" : escape_unreadable(kv::describe_rule(*rule, true)),
              standing.exists ? role : " (not in the cluster)");
@@ -64,11 +71,14 @@ void warn_about_key(const kv::AccessRule& rule, KeyStanding standing) {
         "warning: the cluster has no client key of this name. The rule applies once `steward "
         "client add` has added one\n");
   }
-  if (standing.is_operator) {
+  if (standing.needs_approval) {
+    process::remark(
+        "warning: this operator can now do all that the rule allows without approval\n");
+  } else if (standing.is_operator) {
     process::remark(
         "warning: this key is an operator's, so it can lift its own rule. For backups and `steward "
         "graph`, it must be able to read all keys\n");
-  } else if (!kv::allows_auth(rule)) {
+  } else if (!standing.is_auditor && !kv::allows_auth(rule)) {
     process::remark(
         "warning: this rule forbids AUTH, so no user can log in at a gateway with this key. To "
         "allow that, add +auth or +@connection\n");
@@ -89,7 +99,8 @@ void warn_about_open_access(const kv::RuleSet& rules, const crypto::KeyDirectory
   if (rules.clients().empty() && rules.users().empty()) return;
   std::vector<std::string> open;
   for (const auto& [name, standing] : standings_of(rules, keys)) {
-    if (!standing.is_operator && find_rule(rules, true, name) == nullptr) open.push_back(name);
+    const bool has_role = standing.is_operator || standing.is_auditor;
+    if (!has_role && find_rule(rules, true, name) == nullptr) open.push_back(name);
   }
   if (!open.empty()) {
     process::remark(

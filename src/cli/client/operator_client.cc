@@ -5,6 +5,7 @@
 #include "cli/client/presentable.h"
 #include "cli/client/renumbered_status.h"
 #include "client/connect/server_poll.h"
+#include "crypto/key_files.h"
 #include "process/chain_file.h"
 #include "process/options.h"
 #include "process/output.h"
@@ -74,6 +75,25 @@ Status check_operator(const OperatorOptions& options) {
   if (!own) return own.error();
   if ((*own)->keys().is_operator((*own)->signer->public_key())) return {};
   return bad_input("client '" + options.client + "' is not an operator: see --client");
+}
+
+Status check_operator_or_auditor(const OperatorOptions& options) {
+  const auto own = own_client(options);
+  if (!own) return own.error();
+  if ((*own)->keys().may_inspect((*own)->signer->public_key())) return {};
+  return bad_input("client '" + options.client +
+                   "' is not an operator or an auditor: see --client");
+}
+
+Result<epochs::Chain> load_known_chain(const OperatorOptions& options) {
+  const auto config = load_cluster_config(options.cluster);
+  if (!config) return config.error();
+  auto known = process::load_first_epoch(*config, options.keys);
+  if (!known) return known;
+  const auto folder = crypto::find_client_folder(options.keys, options.client);
+  const process::ChainFiles files{options.cluster, folder ? *folder : options.keys};
+  if (Status extended = files.extend(*known); !extended) return extended.error();
+  return known;
 }
 
 Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& config,

@@ -56,6 +56,11 @@ Result<Heard> ask_servers(const OperatorOptions& options, const ClusterConfig& c
 
 // Servers do not answer the orders of a client that is no operator: this says why.
 Status check_operator(const OperatorOptions& options);
+Status check_operator_or_auditor(const OperatorOptions& options);
+
+// The epochs that the cluster file, cluster.pub and the chain files show. It reads no secret key,
+// and asks no server.
+Result<epochs::Chain> load_known_chain(const OperatorOptions& options);
 
 // --cluster, --keys, what opens them, and --client of a verb that asks servers.
 void add_operator_options(process::Verb verb, OperatorOptions& options);

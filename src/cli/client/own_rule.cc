@@ -39,7 +39,7 @@ Status OwnRule::check_reads_everything() const {
   if (!rule_ || kv::Permit(&*rule_, nullptr).may_read_everything(Rules::newest())) return {};
   return bad_input(
       "NOPERM the rule of this client's key does not let it read all keys: use another --client, "
-      "or add '%R~*' and +@read with `steward acl set --key`");
+      "such as an auditor's, or add '%R~*' and +@read with `steward acl set --key`");
 }
 
 Status OwnRule::check_writes_everything() const {

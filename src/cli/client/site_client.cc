@@ -36,6 +36,15 @@ Result<std::unique_ptr<SiteClient>> SiteClient::open(connect::ClusterBackendOpti
   return client;
 }
 
+Result<std::unique_ptr<SiteClient>> SiteClient::open_across_sites(
+    const SiteClientOptions& options) {
+  auto prepared = backend_of(options);
+  if (!prepared) return prepared.error();
+  prepared->deadline = options.deadline;
+  prepared->needs_several_sites = true;
+  return open(std::move(*prepared));
+}
+
 Result<Bytes> SiteClient::submit(Bytes update) {
   backend_->submit(std::move(update), /*packed=*/false,
                    [this](auto answer) { answer_ = std::move(answer); });
@@ -52,18 +61,34 @@ Result<Bytes> SiteClient::reconfigure(Bytes step) {
   return wait();
 }
 
+Result<Bytes> SiteClient::act(Bytes step, bool only_asks) {
+  backend_->act(std::move(step), only_asks, [this](auto answer) { answer_ = std::move(answer); });
+  return wait();
+}
+
+Result<connect::Answer> SiteClient::prove(Bytes read, Bytes nonce) {
+  backend_->prove(std::move(read), std::move(nonce),
+                  [this](auto answer) { answer_ = std::move(answer); });
+  return wait_for_answer();
+}
+
 Result<Bytes> SiteClient::query(Bytes query) {
   backend_->query(std::move(query), /*packed=*/false, seen_,
                   [this](auto answer) { answer_ = std::move(answer); });
   return wait();
 }
 
-Result<Bytes> SiteClient::wait() {
+Result<connect::Answer> SiteClient::wait_for_answer() {
   context_.restart();
   while (!answer_) context_.run_one();
   Result<connect::Answer> answer = std::move(*std::exchange(answer_, std::nullopt));
+  if (answer) seen_ = std::max(seen_, answer->sequence);
+  return answer;
+}
+
+Result<Bytes> SiteClient::wait() {
+  Result<connect::Answer> answer = wait_for_answer();
   if (!answer) return answer.error();
-  seen_ = std::max(seen_, answer->sequence);
   return std::move(answer->result);
 }
 

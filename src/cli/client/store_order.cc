@@ -1,11 +1,24 @@
 #include "cli/client/store_order.h"
 
+#include <algorithm>
+
+#include "cli/actions/action_steps.h"
 #include "common/readable.h"
 #include "common/wall_clock.h"
 #include "service/access/rule_table.h"
+#include "service/commands/command_table.h"
 #include "service/exchange/exchange.h"
 
 namespace steward::cli {
+namespace {
+
+bool is_forbidden_change(const kv::Request& request, const kv::Response& response) {
+  const auto writes = [](const kv::Command& command) { return kv::check(command).writes(); };
+  return (request.commands().empty() || std::ranges::any_of(request.commands(), writes)) &&
+         !response.values().empty() && response.values(0).error().starts_with("NOPERM");
+}
+
+}  // namespace
 
 Result<StoreClient> StoreClient::open(const SiteClientOptions& options) {
   const auto cluster = current_config(options.connection);
@@ -20,6 +33,10 @@ Result<kv::Response> StoreClient::send(kv::Request request, bool is_ordered) {
   const Bytes payload = kv::payload_of(request, {is_ordered, is_tracked_});
   auto response =
       kv::response_in(is_ordered ? client_->submit(payload) : client_->query(payload), is_tracked_);
+  if (response && is_ordered && client_->needs_approval() &&
+      is_forbidden_change(request, *response)) {
+    response = kv::response_in(propose_payload(*client_, payload), is_tracked_);
+  }
   if (!response) return response;
   if (response->stop() != kv::STOP_NONE) {
     return Error{ErrorCode::kUnavailable,
@@ -27,9 +44,10 @@ Result<kv::Response> StoreClient::send(kv::Request request, bool is_ordered) {
                  "again, or use a less busy --client"};
   }
   for (const kv::Value& value : response->values()) {
-    if (value.has_error()) {
-      return bad_input("the servers answer: " + escape_unreadable(value.error()));
-    }
+    if (!value.has_error()) continue;
+    const bool lacks_rule = client_->needs_approval() && value.error().starts_with("NOPERM");
+    return bad_input("the servers answer: " + escape_unreadable(value.error()) +
+                     (lacks_rule ? kRemedyForJointOperator : ""));
   }
   return response;
 }

@@ -11,7 +11,8 @@
 
 namespace steward::cli {
 
-// An error among the replies is a failure. Not thread-safe.
+// An error among the replies is a failure. A change that this operator may not make alone becomes
+// an action (actions/action_steps.h). Not thread-safe.
 class StoreClient {
  public:
   static Result<StoreClient> open(const SiteClientOptions& options);

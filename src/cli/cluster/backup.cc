@@ -237,8 +237,8 @@ class ClusterBackup {
           "may lack or repeat elements that move, such as jobs\n");
       return copy_all(backup_, keys_);
     }
-    if (!check_operator(flags_.client.connection)) {
-      return no_single_moment("needs an operator's key", "name one with --client");
+    if (!check_operator_or_auditor(flags_.client.connection)) {
+      return no_single_moment("needs an operator's key or an auditor's", "name one with --client");
     }
     const auto folder = folder_for_state(flags_);
     if (!folder) {

@@ -58,6 +58,13 @@ class GoneCommand {
     const auto after = ask({waiting.begin(), waiting.end()}, request);
     if (!after) return after.error();
     std::set<ServerId> missed = waiting_in(*after);
+    if (const auto needed = epoch_.keys->operators_needed; needed > 1 && !missed.empty()) {
+      return Error{
+          ErrorCode::kUnhealthy,
+          fmt::format("{} still wait, until {} operators have run this command. A server that "
+                      "restarts forgets their statements",
+                      process::labels_of(epoch_, missed), needed)};
+    }
     for (const ServerId id : waiting) {
       if (!after->contains(id)) missed.insert(id);
     }
@@ -182,8 +189,8 @@ void add_gone(process::Verb app, int& exit_code) {
       "disk lacks. `steward status` says who waits for whom. With this command you\n"
       "attest that no waiting server runs on an older copy of its disk. If one does,\n"
       "acknowledged writes that only the silent peer holds are lost. The statement needs\n"
-      "an operator's key, is logged, and ends only the present wait. It replaces no\n"
-      "quorum and ends no quarantine. The peer may return with its disks.");
+      "as many operators as a change does, is logged, and ends only the present wait. It\n"
+      "replaces no quorum and ends no quarantine. The peer may return with its disks.");
   add_operator_options(verb, flags->connection);
   const process::Option site = process::add_site_option(
       verb, flags->connection.cluster, flags->site, "The site that is gone, or whose server is");

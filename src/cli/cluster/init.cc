@@ -9,6 +9,7 @@
 #include <set>
 
 #include "cli/cluster/new_cluster.h"
+#include "cli/cluster/single_points.h"
 #include "cli/commands.h"
 #include "cli/install/host_archive.h"
 #include "cli/install/metrics_plan.h"
@@ -32,7 +33,7 @@ struct InitFlags {
   std::string file;
   std::string link_rate;
   std::string link_latency;
-  std::vector<std::string> clients;
+  crypto::ClusterKeySpec named;  // It has only the clients that options name.
   std::string out = "cluster";
   bool has_metrics = false;
   MetricsFlags metrics;
@@ -133,10 +134,20 @@ Result<std::string> cluster_text(const InitFlags& flags) {
 // The name of the spare operator's key gives way to those of --client.
 std::string spare_name(const InitFlags& flags) {
   std::string name = "spare";
-  for (int number = 2; std::ranges::count(flags.clients, name) > 0; ++number) {
+  for (int number = 2; std::ranges::contains(flags.named.clients, name) ||
+                       std::ranges::contains(flags.named.auditors, name);
+       ++number) {
     name = fmt::format("spare-{}", number);
   }
   return name;
+}
+
+// Named operators take the place of the usual two, whose keys one person would hold.
+std::map<std::string, std::string> operators_by_archive(const InitFlags& flags) {
+  std::map<std::string, std::string> names;
+  for (const std::string& name : flags.named.operators) names["operator-" + name + ".tar"] = name;
+  if (!names.empty()) return names;
+  return {{"operator.tar", "operator"}, {kSpareArchive, spare_name(flags)}};
 }
 
 Result<MetricsPlan> metrics_of(const InitFlags& flags, const ClusterConfig& config) {
@@ -155,9 +166,9 @@ std::multimap<std::string, std::pair<Party, std::string>> parties_of(
   const auto add_client = [&parties](const std::string& archive, const std::string& name) {
     parties.insert({archive, {{"client", name}, "client-" + name}});
   };
-  add_client("operator.tar", "operator");
-  add_client(kSpareArchive, spare_name(flags));
-  for (const std::string& name : flags.clients) add_client("client-" + name + ".tar", name);
+  for (const auto& [archive, name] : operators_by_archive(flags)) add_client(archive, name);
+  for (const std::string& name : flags.named.auditors) add_client("auditor-" + name + ".tar", name);
+  for (const std::string& name : flags.named.clients) add_client("client-" + name + ".tar", name);
   for (const epochs::Member& member : first.members()) {
     const Party party =
         member_party(first, member, metrics ? metrics->http_of(member.address) : "");
@@ -175,14 +186,18 @@ std::multimap<std::string, std::pair<Party, std::string>> parties_of(
   return parties;
 }
 
-Result<Machines> write_archives(const InitFlags& flags, const ClusterConfig& config,
-                                const std::string& text,
-                                const std::optional<MetricsPlan>& metrics) try {
+struct NewArchives {
+  Machines machines;
+  epochs::EpochPtr first;
+};
+
+Result<NewArchives> write_archives(const InitFlags& flags, const ClusterConfig& config,
+                                   const std::string& text,
+                                   const std::optional<MetricsPlan>& metrics) try {
   const std::filesystem::path out = flags.out;
   const std::filesystem::path ceremony = out / "ceremony";
-  crypto::ClusterKeySpec spec;
-  spec.clients = flags.clients;
-  spec.operators = {spare_name(flags)};
+  crypto::ClusterKeySpec spec = flags.named;
+  if (spec.operators.empty()) spec.operators = {spare_name(flags), "operator"};
   if (Status made = make_keys(config, spec, ceremony); !made) return made.error();
   const auto chain = process::load_first_epoch(config, ceremony);
   if (!chain) return chain.error();
@@ -199,7 +214,7 @@ Result<Machines> write_archives(const InitFlags& flags, const ClusterConfig& con
   }
   if (metrics) {
     const std::string targets = metrics->targets(chain->current());
-    for (const char* archive : {"operator.tar", kSpareArchive}) {
+    for (const auto& [archive, name] : operators_by_archive(flags)) {
       machines[archive].settings.insert(
           {{kMetricsPlanFile, metrics->to_file()}, {kTargetsFile, targets}});
     }
@@ -214,7 +229,7 @@ Result<Machines> write_archives(const InitFlags& flags, const ClusterConfig& con
   }
   std::filesystem::rename(ceremony / "fingerprints.txt", out / "fingerprints.txt");
   std::filesystem::remove_all(ceremony);
-  return machines;
+  return NewArchives{machines, chain->epochs().front()};
 } catch (const std::system_error& failure) {
   return process::cannot_write(flags.out, failure.code().value());
 }
@@ -243,6 +258,8 @@ std::string purpose_of(const std::string& name, const HostArchive& archive) {
   const Party& first = archive.parties.front();
   if (name == kSpareArchive) return "a second operator's key, to be kept offline";
   if (name == "operator.tar") return "for the operator's machine";
+  if (first.is_client() && name.starts_with("operator-")) return "for that operator's own machine";
+  if (first.is_client() && name.starts_with("auditor-")) return "for an auditor or a backup host";
   if (first.is_client()) return "for whoever is to have this key";
   if (!first.is_member()) return "for the machine of that site's Redis clients, at 127.0.0.1";
   std::string text = "for the host of";
@@ -258,19 +275,34 @@ void tell_next_steps(const InitFlags& flags, const ClusterConfig& config,
     fmt::print("  {:<32} {}\n", name, purpose_of(name, archive));
   }
   const std::string& host = config.sites.front().member(0).host;
+  const std::vector<std::string>& named = flags.named.operators;
+  const std::uint32_t needed = flags.named.operators_needed;
   fmt::print(
-      "1. Install each archive but the spare on its own machine, and on no other. For example:\n"
-      "     {}\n"
+      "1. Install each archive{0} on its own machine, and on no other. For example:\n"
+      "     {1}\n"
       "   On the machine itself, run `steward install ARCHIVE` as root.\n"
-      "2. Found the cluster, which serves nothing until then. On the operator's machine, as root:\n"
-      "     steward cluster found\n"
-      "     steward status\n"
-      "   Do this only once: {}.\n"
-      "3. Keep {} and fingerprints.txt offline, away from all sites. If the\n"
-      "   operator's key is lost, install that archive and give commands --client {}.\n"
-      "4. Destroy all other archives and their copies, because their keys have no passphrase.\n",
-      install_command(flags.out + "/" + archive_of_host(host), host), wire::kFoundingAdvice,
-      kSpareArchive, spare_name(flags));
+      "2. Found the cluster, which serves nothing until then. On {2}, as root:\n"
+      "     steward cluster found{3}\n"
+      "     steward status{3}\n"
+      "   Do this only once: {4}.\n",
+      named.empty() ? " but the spare" : "",
+      install_command(flags.out + "/" + archive_of_host(host), host),
+      needed == 1 ? "the operator's machine" : fmt::format("the machines of {} operators", needed),
+      named.empty() ? "" : " --client NAME", wire::kFoundingAdvice);
+  if (named.empty()) {
+    fmt::print(
+        "3. Keep {} and fingerprints.txt offline, away from all sites. If the\n"
+        "   operator's key is lost, install that archive and give commands --client {}.\n",
+        kSpareArchive, spare_name(flags));
+  } else {
+    fmt::print("3. Keep fingerprints.txt offline, away from all sites.\n");
+  }
+  fmt::print("4. Destroy all {}archives and their copies, because their keys have no passphrase.\n",
+             named.empty() ? "other " : "");
+  if (named.size() != needed) return;
+  process::remark(
+      "warning: if one operator's key is lost, nobody can ever change this cluster: name one more "
+      "with --operator\n");
 }
 
 void tell_of_metrics(const InitFlags& flags, const ClusterConfig& config, const MetricsPlan& plan) {
@@ -325,6 +357,10 @@ int run(const InitFlags& flags) {
     return process::report(bad_input(
         flags.out + " is there already, and is left as it is: name a new directory with --out"));
   }
+  if (flags.named.operators_needed > 1 && flags.named.operators.empty()) {
+    return process::report(
+        bad_input("--operators-needed counts people: name each with --operator"));
+  }
   const auto text = cluster_text(flags);
   if (!text) return process::report(text.error());
   const auto config = parse_cluster_config(*text, "the new cluster file");
@@ -341,16 +377,19 @@ int run(const InitFlags& flags) {
   ::umask(077);
   if (::mkdir(flags.out.c_str(), 0700) != 0)
     return process::report(process::cannot_write(flags.out, errno));
-  const auto machines = write_archives(flags, *config, *text, metrics);
-  if (!machines) {
+  const auto made = write_archives(flags, *config, *text, metrics);
+  if (!made) {
     std::filesystem::remove_all(flags.out, failed);
-    return process::report(machines.error());
+    return process::report(made.error());
   }
   warn_of_shared_hosts(*config);
-  tell_next_steps(flags, *config, *machines);
+  tell_next_steps(flags, *config, made->machines);
   if (metrics) tell_of_metrics(flags, *config, *metrics);
   tell_of_links(*config);
   tell_of_compression(*text);
+  std::vector<std::string> points = single_points(*made->first, {});
+  points.emplace_back("This machine has seen all keys. Erase it, or keep it offline.");
+  print_single_points(points);
   return process::kExitOk;
 }
 
@@ -408,7 +447,11 @@ void add_init(process::Verb app, int& exit_code) {
           .excludes(name)
           .excludes(port);
   add_link_options(verb, *flags, file);
-  verb.add_option("--client", flags->clients,
+  verb.add_option("--operator", flags->named.operators,
+                  "Name of an operator, who gets an own archive. Repeat it for each.\n"
+                  "Without it, the operators' keys are called operator and spare");
+  add_role_options(verb, flags->named);
+  verb.add_option("--client", flags->named.clients,
                   "Name of an additional client, such as a program that uses the C++\n"
                   "library. `steward client add` adds one later");
   const process::Option metrics =

@@ -1,4 +1,4 @@
-// `steward verify`: checks the data directory of a stopped server.
+// `steward verify`: checks the data directory of a stopped server, or a proof.
 #include <fmt/core.h>
 #include <unistd.h>
 
@@ -6,6 +6,7 @@
 
 #include "cli/cluster/stopped_server.h"
 #include "cli/commands.h"
+#include "cli/proofs/proofs.h"
 #include "process/exit_code.h"
 #include "process/output.h"
 #include "server/ordering/executor/page_image.h"
@@ -14,6 +15,12 @@
 
 namespace steward::cli {
 namespace {
+
+struct VerifyFlags {
+  std::string data;
+  OperatorOptions connection;
+  ProofFlags proof;
+};
 
 using Findings = state::StoredRecords::Findings;
 
@@ -63,21 +70,41 @@ int verify_data(const std::string& data) {
                    data, found->holes, found->holes == 1 ? "" : "s")});
 }
 
+int run_verify(const VerifyFlags& flags) {
+  if (!flags.proof.file.empty()) {
+    const Status holds = verify_proof_file(flags.connection, flags.proof);
+    return holds ? process::kExitOk : process::report(holds.error());
+  }
+  if (!flags.data.empty()) return verify_data(flags.data);
+  process::remark("--data is required, or else --proof\nRun with --help for more information.\n");
+  return process::kExitBadArguments;
+}
+
 }  // namespace
 
 void add_verify(process::Verb app, int& exit_code) {
-  auto data = std::make_shared<std::string>();
+  auto flags = std::make_shared<VerifyFlags>();
   const process::Verb verb = app.add_subcommand(
       "verify",
-      "Check the data directory of a stopped server for damage.\n"
-      "It reads the log and the newest snapshot, changes nothing, and needs no keys.\n"
+      "Check the data directory of a stopped server, or a proof.\n"
+      "With --data, it reads the log and the newest snapshot, changes nothing, and needs\n"
+      "no keys. A running server checks its records by itself; `steward status` shows when.\n"
+      "With --proof, it checks the output of `steward prove` or PROVE against your own\n"
+      "cluster file and cluster.pub, asks no server, and says what is proved.\n"
       "The exit code is 0 if all is intact, and 1 if something is damaged or unreadable.\n"
-      "It is 3 if the data has a newer format, which needs the program that wrote it.\n"
-      "A running server checks its records by itself; `steward status` shows when.");
-  verb.add_option("--data", *data, "The server's data directory")
-      .envname("STEWARD_DATA")
-      .required();
-  verb.callback([data, &exit_code] { exit_code = verify_data(*data); });
+      "It is 3 if the data has a newer format, which needs the program that wrote it.");
+  verb.add_option("--data", flags->data, "The server's data directory").envname("STEWARD_DATA");
+  const process::Option proof =
+      verb.add_option("--proof", flags->proof.file, "The file with the proof").not_empty();
+  proof.needs(
+      verb.add_option("--nonce", flags->proof.nonce, "The nonce that you have chosen for it")
+          .not_empty()
+          .needs(proof));
+  verb.add_option("read", flags->proof.read, "The key or the command that it must be about")
+      .needs(proof);
+  add_operator_options(verb, flags->connection);
+  for (const char* option : {"--cluster", "--keys"}) verb.get_option(option).required(false);
+  verb.callback([flags, &exit_code] { exit_code = run_verify(*flags); });
 }
 
 }  // namespace steward::cli

@@ -62,7 +62,8 @@ class FoundingRun {
     if (*record) return resume(**record);
     const auto list = have_list_signed();
     if (!list) return list.error();
-    if (const std::set<ServerId> used = used_executors(); !used.empty()) return refuse_used(used);
+    const std::set<ServerId> used = is_finished_by_other_ ? std::set<ServerId>() : used_executors();
+    if (!used.empty()) return refuse_used(used);
     // Once a server has the list, the cluster may acknowledge writes.
     const auto path = save_founding_record(own_.files, own_.chain, *list);
     if (!path) return path.error();
@@ -131,7 +132,7 @@ class FoundingRun {
 
   // Pauses before the next round, and fails if the timeout has passed.
   Status wait_for(const std::set<ServerId>& silent, const std::set<ServerId>& others,
-                  const char* what_others_lack) {
+                  const std::string& what_others_lack) {
     const auto waited = std::chrono::duration_cast<Duration>(Clock::now() - begun_);
     const bool is_late = timeout_s_ > 0 && waited >= std::chrono::seconds(timeout_s_);
     std::map<ServerId, std::string> reasons;
@@ -157,9 +158,20 @@ class FoundingRun {
     return {};
   }
 
+  std::string why_unsigned() const {
+    const std::uint32_t needed = epoch().keys->operators_needed;
+    if (needed == 1) return "has not signed the list";
+    return fmt::format("signs only after {} operators have run this command", needed);
+  }
+
   Result<wire::Founding> have_list_signed() {
     for (wire::Founding list;;) {
-      const FoundingRound round = judge_founding(own_.chain, list, ask(list));
+      const FoundingReplies replies = ask(list);
+      if (const auto finished = finished_list(own_.chain, list, replies)) {
+        is_finished_by_other_ = true;
+        return *finished;
+      }
+      const FoundingRound round = judge_founding(own_.chain, list, replies);
       if (!round.used.empty()) return refuse_used(round.used);
       if (!round.split.empty()) {
         return bad_input(
@@ -171,7 +183,7 @@ class FoundingRun {
       }
       if (!round.list.signatures().empty()) return round.list;
       if (round.missing.empty()) list = round.list;
-      const Status waited = wait_for(round.missing, round.unsigned_by, "has not signed the list");
+      const Status waited = wait_for(round.missing, round.unsigned_by, why_unsigned());
       if (!waited) return waited.error();
     }
   }
@@ -214,6 +226,7 @@ class FoundingRun {
   nlohmann::json& report_;
   const Clock::time_point begun_ = Clock::now();
   connect::ServerPoll poll_;
+  bool is_finished_by_other_ = false;
   std::map<ServerId, std::string> shown_;  // why each voter was last said to be waited for
 };
 
@@ -252,7 +265,8 @@ void add_found(process::Verb cluster, int& exit_code) {
           "Found a new cluster, which serves nothing until then.\n"
           "Start all its servers first. The command waits for them, and names those that are\n"
           "missing. It records a finished founding in cluster.founded, and refuses a second\n"
-          "one. By running it, you attest that these keys have never served. Empty disks\n"
+          "one. Where several operators are required, that many have to run it.\n"
+          "By running it, you attest that these keys have never served. Empty disks\n"
           "prove nothing: {}.",
           wire::kFoundingAdvice));
   add_operator_options(verb, flags->connection);

@@ -71,6 +71,17 @@ FoundingRound judge_founding(const epochs::Chain& chain, const wire::Founding& p
   return round;
 }
 
+std::optional<wire::Founding> finished_list(const epochs::Chain& chain,
+                                            const wire::Founding& proposed,
+                                            const FoundingReplies& replies) {
+  for (const auto& [id, reply] : replies) {
+    if (has_same_tickets(reply.founding(), proposed) &&
+        epochs::is_complete(chain, reply.founding()))
+      return reply.founding();
+  }
+  return std::nullopt;
+}
+
 std::set<ServerId> voters_awaiting(const wire::Founding& complete, const FoundingReplies& replies) {
   std::set<ServerId> awaiting;
   for (const auto& [id, reply] : replies) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 
 #include "protocol/epochs/chain.h"
@@ -25,6 +26,11 @@ struct FoundingRound {
 // `proposed` is the list of the last round. `chain` has no link.
 FoundingRound judge_founding(const epochs::Chain& chain, const wire::Founding& proposed,
                              const FoundingReplies& replies);
+
+// The proposed list with all its signatures, if another operator's command has delivered that.
+std::optional<wire::Founding> finished_list(const epochs::Chain& chain,
+                                            const wire::Founding& proposed,
+                                            const FoundingReplies& replies);
 
 // The voters whose stores have signed this complete list, and have not been admitted by it.
 std::set<ServerId> voters_awaiting(const wire::Founding& complete, const FoundingReplies& replies);

@@ -65,7 +65,7 @@ Result<Passed> ask_passages(const GraphWroteFlags& flags, TimeSpan span) {
   const OperatorOptions& connection = flags.live.connection;
   const auto config = current_config(connection);
   if (!config) return config.error();
-  if (Status status = check_operator(connection); !status) return status.error();
+  if (Status status = check_operator_or_auditor(connection); !status) return status.error();
   const auto member = find_timekeeper(flags);
   if (!member) return member.error();
   const ServerId server = member->id;

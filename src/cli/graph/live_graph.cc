@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "cli/actions/action_steps.h"
 #include "cli/client/presentable.h"
 #include "cli/graph/exported_updates.h"
 #include "cli/graph/graph.h"
@@ -34,9 +35,14 @@ class LiveGraph::Impl {
   Impl(std::unique_ptr<SiteClient> client, crypto::ClusterKeys keys)
       : client_(std::move(client)), keys_(std::move(keys)) {}
 
+  Result<Bytes> order(const Bytes& payload) {
+    return client_->needs_approval() ? propose_payload(*client_, payload)
+                                     : client_->submit(payload);
+  }
+
   Result<audit::Response> exchange(const audit::Request& request, bool update) {
     const Bytes payload = request.SerializeAsString();
-    const auto answer = update ? client_->submit(payload) : client_->query(payload);
+    const auto answer = update ? order(payload) : client_->query(payload);
     if (!answer) return answer.error();
     audit::Response response;
     if (!response.ParseFromString(*answer)) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "cli/client/value_text.h"
 #include "cli/graph/time_of_day.h"
 #include "config/units.h"
 #include "process/options.h"
@@ -18,12 +19,7 @@ constexpr std::size_t kShownValueBytes = 200;
 
 std::string quoted_value(BytesView value, bool is_full) {
   const BytesView shown = is_full ? value : value.substr(0, kShownValueBytes);
-  Bytes text = "'";
-  for (const char byte : shown) {
-    if (byte == '\'' || byte == '\\') text += '\\';
-    text += byte;
-  }
-  text = escape_unreadable(text + "'");
+  std::string text = in_quotes(shown);
   if (shown.size() == value.size()) return text;
   return fmt::format("{}... ({} bytes, which --full shows)", text, value.size());
 }

@@ -132,6 +132,8 @@ void RespReader::fill(kv::Value& value, int depth, std::size_t& room) {
     if (auto text = bulk_or_null()) value.set_bulk(*std::move(text));
   } else if (type == ':') {
     value.set_integer(integer());
+  } else if (type == '+') {
+    value.set_simple(simple());
   } else if (type == '-' && depth == 0) {
     value.set_error(header('-'));
   } else {

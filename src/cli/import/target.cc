@@ -48,9 +48,10 @@ Status check_replies(const kv::Response& response, BytesView tolerated) {
     }
     const bool is_forbidden = reply.error().starts_with("NOPERM");
     return bad_input("the cluster answers: " + only_characters(reply.error()) +
-                     (is_forbidden ? "; use a --client that may read and write the source's keys "
-                                     "and steward-import:*"
-                                   : ""));
+                     (is_forbidden
+                          ? "; use a --client that may read and write the source's keys "
+                            "and steward-import:*, or grant that with `steward acl set --key`"
+                          : ""));
   }
   return {};
 }

@@ -23,8 +23,7 @@ namespace {
 struct KeygenFlags {
   std::string cluster;
   std::string out;
-  std::vector<std::string> clients;
-  std::vector<std::string> operators;
+  crypto::ClusterKeySpec spec;
   bool ask_passphrase = false;
   std::string passphrase_file;
   std::string keyfile;
@@ -75,9 +74,8 @@ int run(const KeygenFlags& flags) {
   if (Status plain = check_no_link(flags.out); !plain) return process::report(plain.error());
   const auto protection = protection_of(flags);
   if (!protection) return process::report(protection.error());
-  crypto::ClusterKeySpec spec;
-  spec.clients = flags.clients;
-  spec.operators = flags.operators;
+  crypto::ClusterKeySpec spec = flags.spec;
+  spec.operators.emplace_back("operator");
   const Status status = make_keys(*config, spec, flags.out, *protection);
   if (!status) return process::report(status.error());
   fmt::print(
@@ -118,7 +116,6 @@ Status check_new_cluster(const ClusterConfig& config, const std::string& source)
 Status make_keys(const ClusterConfig& config, crypto::ClusterKeySpec spec, const std::string& out,
                  const crypto::FileSecretPtr& protection) {
   spec.cluster = config.name;
-  spec.operators.emplace_back("operator");
   for (SiteId site = 0; site < config.sites.size(); ++site) {
     spec.sites.push_back(spec_of(config, site));
     spec.clients.push_back("gateway-" + config.sites[site].name);
@@ -126,6 +123,16 @@ Status make_keys(const ClusterConfig& config, crypto::ClusterKeySpec spec, const
   const Status status = crypto::generate_cluster_keys(spec, out, protection, show_progress(config));
   if (isatty(STDERR_FILENO) != 0) process::remark("\n");
   return status;
+}
+
+void add_role_options(process::Verb verb, crypto::ClusterKeySpec& spec) {
+  verb.add_option("--operators-needed", spec.operators_needed,
+                  "How many operators must approve each admin command and change. With\n"
+                  "more than one, no operator's key has any right to data")
+      .show_default();
+  verb.add_option("--auditor", spec.auditors,
+                  "Name of a client that may read everything and take snapshots, but can\n"
+                  "change nothing. Give such a key to a backup host too");
 }
 
 void add_keygen(process::Verb app, int& exit_code) {
@@ -145,9 +152,10 @@ void add_keygen(process::Verb app, int& exit_code) {
   verb.add_option("--out", flags->out,
                   "Directory to create for the keys. If it exists, it must be empty")
       .required();
-  verb.add_option("--client", flags->clients, "Name of an additional client");
-  verb.add_option("--operator", flags->operators,
+  verb.add_option("--client", flags->spec.clients, "Name of an additional client");
+  verb.add_option("--operator", flags->spec.operators,
                   "Name of an additional client that may run admin commands");
+  add_role_options(verb, flags->spec);
   const process::Option ask =
       verb.add_flag("--passphrase", flags->ask_passphrase,
                     "Ask for a passphrase and encrypt all secret files with it");

@@ -340,6 +340,15 @@ Status check_approval(const ChangeFlags& flags, const ChangeRun& run,
   for (const wire::KeySignature& one : proposal.signed_change.signatures()) {
     signers.push_back(run.chain().current().keys->with_names(to_hex(one.key())));
   }
+  const epochs::Epoch& now = run.chain().current();
+  const auto is_new = [&now](const Bytes& key) {
+    return !now.has_member(key) && !now.keys->is_client(key);
+  };
+  if (std::ranges::any_of(proposal.next->keys->clients, is_new) ||
+      std::ranges::any_of(proposal.next->members(), is_new, &epochs::Member::key)) {
+    process::remark(
+        "warning: whoever has made a new key knows its secret: confirm each with its owner\n");
+  }
   return bad_input(fmt::format("{}: to approve the one above, signed by {}, give --approve {}",
                                flags.approved.empty()
                                    ? "another operator has proposed this change"

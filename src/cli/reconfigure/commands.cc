@@ -224,12 +224,13 @@ void add_cluster(process::Verb app, int& exit_code) {
   add_server_verbs(cluster, exit_code);
   add_site_verbs(cluster, exit_code);
   add_return_verbs(cluster, exit_code);
-  const EditVerb set =
-      add_edit(cluster, "set",
-               "Change settings of the cluster file, such as these:\n"
-               "  wide=pbft   timeouts.view_change=1s   site.NAME.faults=2\n"
-               "operators_needed=N makes every later change need the approval of N operators.",
-               nullptr, exit_code);
+  const EditVerb set = add_edit(
+      cluster, "set",
+      "Change settings of the cluster file, such as these:\n"
+      "  wide=pbft   timeouts.view_change=1s   site.NAME.faults=2\n"
+      "operators_needed=N makes every later change and admin command need the approval of\n"
+      "N operators, and takes the right to data from each of them.",
+      nullptr, exit_code);
   set.verb.add_option("SETTINGS", set.flags.change.settings, "KEY=VALUE").required();
   add_pending_verbs(cluster, exit_code);
 }
@@ -243,7 +244,13 @@ void add_client(process::Verb app, int& exit_code) {
   add_view(client, "list", "List the clients with their roles.", show_clients, exit_code);
   const EditVerb add = add_edit(client, "add", "Add a client.", add_client_key, exit_code);
   add.verb.add_option("NAME", add.flags.name, "The new client's name").required();
-  add.verb.add_flag("--operator", add.flags.is_operator, "It may also run admin commands");
+  const process::Option is_operator =
+      add.verb.add_flag("--operator", add.flags.is_operator, "It may also run admin commands");
+  add.verb
+      .add_flag("--auditor", add.flags.is_auditor,
+                "It may read all data, rules and logs, and take snapshots, but can\n"
+                "change nothing. Give such a key to a backup host too")
+      .excludes(is_operator);
   add.verb.add_flag("--read-only", add.flags.is_read_only, "The service refuses its writes");
   add.verb.add_option("--site", add.flags.site,
                       "The site of a gateway whose NAME is not gateway-SITE, such as\n"

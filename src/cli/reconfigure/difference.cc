@@ -137,6 +137,7 @@ std::string short_key(BytesView key) {
 const char* role_name(wire::ClientRole role) {
   if (role == wire::ROLE_DISABLED) return "disabled";
   if (role == wire::ROLE_READER) return "read-only";
+  if (role == wire::ROLE_AUDITOR) return "auditor";
   return role == wire::ROLE_OPERATOR ? "operator" : "client";
 }
 

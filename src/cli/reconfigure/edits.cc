@@ -251,10 +251,20 @@ Status remove_site(const EditFlags& flags, epochs::Draft& draft, NewKeys& /*keys
 Status add_client_key(const EditFlags& flags, epochs::Draft& draft, NewKeys& keys) {
   if (flags.is_operator && flags.is_read_only)
     return bad_input("an operator cannot be read-only: leave one option out");
+  const auto own = own_client(flags.change.connection);
+  if (!own) return own.error();
+  if (flags.is_operator && (*own)->keys().operators_needed > 1 &&
+      flags.change.public_keys.empty()) {
+    return bad_input(
+        "you would know the new operator's key, and could approve twice: have its owner run "
+        "`steward "
+        "keys new`, and give --public-key");
+  }
   if (Status known = describe_gateway(flags, draft.config(), keys); !known) return known;
   const auto key = keys.identity();
   if (!key) return key.error();
-  const wire::ClientRole role = flags.is_read_only ? wire::ROLE_READER : wire::ROLE_CLIENT;
+  wire::ClientRole role = flags.is_read_only ? wire::ROLE_READER : wire::ROLE_CLIENT;
+  if (flags.is_auditor) role = wire::ROLE_AUDITOR;
   draft.add_client(flags.name, *key, flags.is_operator ? wire::ROLE_OPERATOR : role);
   return {};
 }

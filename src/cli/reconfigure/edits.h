@@ -25,6 +25,7 @@ struct EditFlags {
   std::vector<std::string> clients;
   bool is_operator = false;
   bool is_read_only = false;
+  bool is_auditor = false;
   std::optional<std::uint16_t> gateway_port;
   std::string metrics_host;
 };

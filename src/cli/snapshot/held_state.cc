@@ -23,7 +23,8 @@ Error uncertified(const ClusterConfig& config) {
       ErrorCode::kUnavailable,
       fmt::format(
           "too few servers{} certify one state: see `steward status`, and try another "
-          "--site. No server makes a snapshot for a key whose rule does not let it read everything",
+          "--site. No server makes a snapshot for a key that may not read everything, unless the "
+          "required operators have agreed with `steward approve --snapshot-by`",
           needs_several_sites(config) ? " or sites" : "")};
 }
 
@@ -35,13 +36,24 @@ Status order_nothing(SiteClient& client) {
 
 // Servers ignore the requests of a key that may not read everything. `progress` is the answer to an
 // empty restore step. During a restore a read would wait, and the snapshot is refused anyway.
-Status check_may_take_snapshot(SiteClient& client, const ClusterConfig& config,
-                               const Bytes& progress) {
+Status check_may_take_snapshot(SiteClient& client, SnapshotServers& servers,
+                               const ClusterConfig& config, const Bytes& progress) {
   wire::RestoreProgress restore;
   if (restore.ParseFromString(progress) && restore.phase() == wire::RestoreProgress::UNDER_WAY) {
     return {};
   }
-  return OwnRule::ask_any_service(client, config.accountability.enabled).check_reads_everything();
+  Status may_read =
+      OwnRule::ask_any_service(client, config.accountability.enabled).check_reads_everything();
+  if (may_read || !client.needs_approval()) return may_read;
+  const Bytes own = client.signer().public_key();
+  const std::uint32_t consents = servers.consents(own);
+  if (consents >= client.keys().operators_needed) return {};
+  return Error{
+      ErrorCode::kUnhealthy,
+      fmt::format("a snapshot shows all data, and {} of {} operators have agreed to it. Use an "
+                  "auditor's key (`steward client add --auditor`), or repeat this command after "
+                  "the next operator has run `steward approve --snapshot-by {}`",
+                  consents, client.keys().operators_needed, client.keys().with_names(to_hex(own)))};
 }
 
 // The client has just had an update ordered. The servers must hear of a position before they pass
@@ -98,16 +110,15 @@ Status HeldState::certify(const process::OwnClient& own, const Options& options)
   if (!client) return client.error();
   client_ = *std::move(client);
   is_recent_ = options.age == Age::kRecent;
-  if (is_recent_) {
-    const Result<Bytes> ordered = client_->restore({});
-    if (!ordered) return ordered.error();
-    if (Status allowed = check_may_take_snapshot(*client_, config, *ordered); !allowed) {
-      return allowed;
-    }
-  }
+  const Result<Bytes> ordered = is_recent_ ? client_->restore({}) : Bytes();
+  if (!ordered) return ordered.error();
   auto servers = SnapshotServers::open(own, options.site, options.trusts_site);
   if (!servers) return servers.error();
   servers_ = *std::move(servers);
+  if (is_recent_) {
+    Status allowed = check_may_take_snapshot(*client_, *servers_, config, *ordered);
+    if (!allowed) return allowed;
+  }
   auto certificate = is_recent_ ? certify_recent(config, *client_, *servers_, has_epoch_ended_)
                                 : certify_present(config, *servers_);
   if (!certificate) return certificate.error();

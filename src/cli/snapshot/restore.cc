@@ -4,8 +4,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 
+#include "cli/actions/action_steps.h"
 #include "cli/client/own_rule.h"
 #include "cli/client/presentable.h"
 #include "cli/client/site_client.h"
@@ -51,6 +53,15 @@ Result<RestoreProgress> order_restore_step(SiteClient& client, const wire::Resto
   return bad_input("the cluster refuses the snapshot: " + presentable(progress.error()));
 }
 
+Status have_restore_approved(SiteClient& client, const wire::RestoreStep& step) {
+  wire::Action effect;
+  effect.set_restore(step.SerializeAsString());
+  const auto failure = propose_action(client, effect);
+  if (!failure) return failure.error();
+  return failure->empty() ? Status()
+                          : bad_input("the cluster refuses the snapshot: " + presentable(*failure));
+}
+
 Error own_snapshot_refused() {
   return bad_input(
       "--keys are those of the cluster that the snapshot was taken of, but it has no record of "
@@ -73,8 +84,8 @@ class StepSender {
     const bool is_restored = is_done() && progress_.id() == id_ && !progress_.is_used();
     if (is_restored) return {};
     if (!progress_.is_empty()) return refusal();
-    // A read would wait for a restore that is under way.
-    if (progress_.phase() != RestoreProgress::UNDER_WAY) {
+    // A read would wait for a restore that is under way, and no rule limits an approved one.
+    if (progress_.phase() != RestoreProgress::UNDER_WAY && !client_.needs_approval()) {
       const OwnRule own = OwnRule::ask_any_service(client_, accountability);
       if (Status allowed = own.check_writes_everything(); !allowed) return allowed;
     }
@@ -82,6 +93,19 @@ class StepSender {
     if (progress_.id() != id_) progress_.Clear();
     if (next() > 0 && !is_done()) process::remark("continuing an interrupted restore\n");
     return {};
+  }
+
+  // The digest in the last step covers all others, so the operators approve that step's end.
+  Status get_approval(wire::RestoreEnd end) {
+    const auto now = order_restore_step(client_, question());
+    if (!now) return now.error();
+    if (Status confirmed = plan_.access.confirm(*now, end); !confirmed) return confirmed;
+    wire::RestoreStep step;
+    step.set_id(id_);
+    *step.mutable_end() = std::move(end);
+    const bool is_approved = now->approved() == step.SerializeAsString() &&
+                             std::ranges::contains(now->approvers(), client_.signer().public_key());
+    return is_approved ? Status() : have_restore_approved(client_, step);
   }
 
   Status send(std::deque<wire::RestoreStep> steps) {
@@ -117,12 +141,13 @@ class StepSender {
   std::uint64_t next() const { return progress_.next(); }
   bool has_ended() const { return progress_.phase() == RestoreProgress::USED; }
 
-  Status ask() {
-    wire::RestoreStep question;
-    question.set_history(plan_.history);
-    question.set_asks_for_rules(true);
-    return order(question);
+  wire::RestoreStep question() const {
+    wire::RestoreStep step;
+    step.set_history(plan_.history);
+    step.set_asks_for_rules(true);
+    return step;
   }
+  Status ask() { return order(question()); }
 
   Status confirm_if_last(wire::RestoreStep& step) {
     if (!step.has_end()) return {};
@@ -176,10 +201,24 @@ Result<Bytes> needed_history(const Snapshot& snapshot, const crypto::KeyDirector
   return snapshot.info->history + snapshot.certificate.digest.str();
 }
 
-Status send_snapshot(const Snapshot& snapshot, RestorePlan& plan, SiteClient& client) {
+state::RestoreSteps steps_of(const Snapshot& snapshot) {
   const kv::HashKey hash_key = process::hash_key(snapshot.keys);
-  state::RestoreSteps steps(snapshot.certificate.digest, Bytes(hash_key.begin(), hash_key.end()),
-                            kRestoreStepBytes);
+  return {snapshot.certificate.digest, Bytes(hash_key.begin(), hash_key.end()), kRestoreStepBytes};
+}
+
+Result<wire::RestoreEnd> end_of_steps(const Snapshot& snapshot) {
+  state::RestoreSteps steps = steps_of(snapshot);
+  const auto discard = [&steps] {
+    (void)steps.take();
+    return Status();
+  };
+  if (Status read = snapshot.read("hashing", steps.visitor(), discard); !read) return read.error();
+  steps.finish();
+  return steps.take().back().end();
+}
+
+Status send_snapshot(const Snapshot& snapshot, RestorePlan& plan, SiteClient& client) {
+  state::RestoreSteps steps = steps_of(snapshot);
   StepSender sender(client, steps.id(), plan);
   if (Status begun = sender.begin(snapshot.accountability.enabled); !begun) return begun;
   if (sender.is_done()) {
@@ -188,6 +227,11 @@ Status send_snapshot(const Snapshot& snapshot, RestorePlan& plan, SiteClient& cl
         "shows the access rules in force\n");
     sender.tell_settings();
     return {};
+  }
+  if (client.needs_approval()) {
+    const auto end = end_of_steps(snapshot);
+    if (!end) return end.error();
+    if (Status approved = sender.get_approval(*end); !approved) return approved;
   }
   const auto send = [&] { return sender.send(steps.take()); };
   if (Status sent = snapshot.read("restoring", steps.visitor(), send); !sent) return sent;
@@ -201,23 +245,19 @@ Status send_snapshot(const Snapshot& snapshot, RestorePlan& plan, SiteClient& cl
   return {};
 }
 
-Result<std::unique_ptr<SiteClient>> open_restorer(connect::ClusterBackendOptions own,
-                                                  Duration deadline) {
-  own.deadline = deadline;
-  own.config.cross_site_answers |= needs_several_sites(own.config);
-  return SiteClient::open(std::move(own));
-}
-
 Status cancel_restore(const SiteClientOptions& options) {
   if (Status allowed = check_operator(options.connection); !allowed) return allowed;
-  auto own = backend_of(options);
-  if (!own) return own.error();
-  const auto client = open_restorer(*std::move(own), options.deadline);
+  const auto client = SiteClient::open_across_sites(options);
   if (!client) return client.error();
   wire::RestoreStep step;
   step.set_cancels(true);
   const auto progress = order_restore_step(**client, step);
-  if (!progress) return progress.error();
+  // Whoever has approved a restore may cancel it alone.
+  const bool lacks_approval =
+      !progress && progress.error().code == ErrorCode::kBadInput && (*client)->needs_approval();
+  if (!progress && !lacks_approval) return progress.error();
+  if (Status done = lacks_approval ? have_restore_approved(**client, step) : Status(); !done)
+    return done;
   fmt::print("No restore is under way now.\n");
   return {};
 }
@@ -229,9 +269,7 @@ Status restore(const RestoreFlags& flags) {
   const auto snapshot = Snapshot::open(flags.snapshot);
   if (!snapshot) return snapshot.error();
   if (Status fits = check_accountability(*snapshot, *config); !fits) return fits;
-  auto own = backend_of(flags.client);
-  if (!own) return own.error();
-  const auto history = needed_history(*snapshot, *own->directory);
+  const auto history = needed_history(*snapshot, flags.client.connection.loaded->keys());
   if (!history) return history.error();
   RulesChoice choice{.is_own_snapshot = !history->empty()};
   if (!flags.acl.empty()) {
@@ -245,7 +283,7 @@ Status restore(const RestoreFlags& flags) {
   process::remark("restoring the state at sequence {} of cluster '{}', whose id is {}\n{}",
                   snapshot->certificate.sequence, snapshot->config.name,
                   snapshot->keys.cluster_id().hex(), describe_snapshot(*size, snapshot->info));
-  const auto client = open_restorer(*std::move(own), flags.client.deadline);
+  const auto client = SiteClient::open_across_sites(flags.client);
   if (!client) return client.error();
   if (Status sent = send_snapshot(*snapshot, plan, **client); !sent) return sent;
   fmt::print("Cluster '{}' is restored from {}. You can start its gateways now.\n", config->name,
@@ -271,7 +309,8 @@ void add_restore(process::Verb app, int& exit_code) {
       "Accountability Graph records writes. Clients wait, and the data appears all at once\n"
       "at the end. If the command is interrupted, run it again, and it continues. To be\n"
       "sure who has made a snapshot, check it with `steward backup --verify` against your\n"
-      "own copy of the old cluster's files. A restore needs operators_needed=1.");
+      "own copy of the old cluster's files. Where several operators are required, each\n"
+      "runs this command with its own copy of the snapshot, and the last one restores it.");
   const process::Option snapshot =
       verb.add_option("snapshot", flags->snapshot, "Directory of the snapshot").not_empty();
   verb.add_option("--acl", flags->acl,

@@ -67,7 +67,7 @@ Status RestoredRules::check_names_of_keys(const kv::RuleSet& kept) const {
   for (std::size_t i = 0; i < keys.clients.size(); ++i) {
     const std::string name = keys.client_name(i);
     absent.erase(name);
-    if (!keys.is_operator(keys.clients[i]) && find_rule(kept, true, name) == nullptr) {
+    if (!keys.may_inspect(keys.clients[i]) && find_rule(kept, true, name) == nullptr) {
       unconfined.insert(name);
     }
   }

@@ -12,8 +12,6 @@
 #include "cli/snapshot/size_counter.h"
 #include "cli/snapshot/snapshot_files.h"
 #include "cli/snapshot/snapshot_servers.h"
-#include "crypto/key_files.h"
-#include "process/chain_file.h"
 #include "process/options.h"
 #include "process/output.h"
 #include "process/server_names.h"
@@ -116,9 +114,10 @@ class SnapshotCopy {
   }
 
   Status attempt() {
-    const auto opened = hold_state();
+    auto opened = hold_state();
     if (!opened) return opened.error();
-    HeldState& held = **opened;
+    held_ = *std::move(opened);
+    HeldState& held = *held_;
     const SnapshotCertificate& certificate = held.certificate();
     manifest_ = {own_.keys().cluster_id(), certificate, {}, {}, !held.is_recent()};
     process::remark("copying the state at sequence {}\n", certificate.sequence);
@@ -131,12 +130,23 @@ class SnapshotCopy {
     return copied;
   }
 
+  // The servers show this time to monitoring, so only a snapshot that is on disk may count.
+  void report_completion() {
+    wire::RestoreStep step;
+    step.set_history(info_.history + manifest_.certificate.digest.str());
+    step.set_taken_ms(info_.taken_at);
+    if (!held_->client().restore(step.SerializeAsString())) {
+      process::remark("warning: the cluster has not noted the time of this snapshot\n");
+    }
+  }
+
   Status finish(const std::string& directory) {
     if (Status done = writer_.finish(own_.chain, options_.connection.keys, manifest_, info_);
         !done) {
       return done;
     }
     warn_if_stale(manifest_.may_be_stale);
+    if (!info_.history.empty()) report_completion();
     fmt::print("{} holds the state of cluster '{}' at sequence {}: {:.1f} MB, certified by {}.\n",
                directory, own_.config().name, manifest_.certificate.sequence,
                static_cast<double>(info_.size.bytes) / 1e6,
@@ -150,6 +160,7 @@ class SnapshotCopy {
   process::OwnClient own_;
   SnapshotWriter& writer_;
   EarlierPieces earlier_;
+  std::unique_ptr<HeldState> held_;
   SnapshotManifest manifest_;  // of the last attempt that got a certificate
   SnapshotInfo info_;          // likewise
 };
@@ -165,7 +176,7 @@ Status take_snapshot(const SiteClientOptions& options, const std::string& direct
   }
   const auto own = own_client(options.connection);
   if (!own) return own.error();
-  if (Status allowed = check_operator(options.connection); !allowed) return allowed;
+  if (Status allowed = check_operator_or_auditor(options.connection); !allowed) return allowed;
   if (Status site = process::check_site((*own)->config(), options.site); !site) return site;
   const auto writer = SnapshotWriter::create(directory);
   if (!writer) return writer.error();
@@ -173,13 +184,8 @@ Status take_snapshot(const SiteClientOptions& options, const std::string& direct
 }
 
 Status verify_snapshot(const OperatorOptions& options, const std::string& directory) {
-  const auto config = load_cluster_config(options.cluster);
-  if (!config) return config.error();
-  auto known = process::load_first_epoch(*config, options.keys);
+  const auto known = load_known_chain(options);
   if (!known) return known.error();
-  const auto folder = crypto::find_client_folder(options.keys, options.client);
-  const process::ChainFiles files{options.cluster, folder ? *folder : options.keys};
-  if (Status extended = files.extend(*known); !extended) return extended;
   const auto snapshot = Snapshot::open(directory);
   if (!snapshot) return snapshot.error();
   const auto signed_in = snapshot->check_against(*known);
@@ -199,7 +205,7 @@ Status verify_snapshot(const OperatorOptions& options, const std::string& direct
       "{} is intact. It holds the state of cluster '{}' at sequence {}, certified by {}.\n"
       "The cluster's id is {}.\n"
       "It was signed in epoch {}, and the newest epoch in your chain file is {}.\n",
-      directory, config->name, snapshot->certificate.sequence,
+      directory, known->epochs().front()->config.name, snapshot->certificate.sequence,
       signers_of(epoch, snapshot->certificate), snapshot->keys.cluster_id().hex(), epoch.number,
       newest.number);
   fmt::print("{}", describe_snapshot(*size, snapshot->info));

@@ -54,6 +54,16 @@ void SnapshotServers::send(const std::vector<epochs::Member>& members, Sequence 
 
 // --- certifying
 
+std::uint32_t SnapshotServers::consents(const Bytes& taker) {
+  wire::ClientMessage question;
+  question.mutable_snapshot_request()->set_consents_to(taker);
+  std::uint32_t most = 0;
+  for (const auto& [key, answer] : poll_.ask(members_, question, kPatienceWithConnection)) {
+    most = std::max(most, answer.snapshot_reply().consents());
+  }
+  return most;
+}
+
 void SnapshotServers::hold(Sequence sequence) {
   signed_.clear();
   send(members_, sequence, nullptr);

@@ -22,6 +22,9 @@ class SnapshotServers {
   static Result<std::unique_ptr<SnapshotServers>> open(const process::OwnClient& own, SiteId site,
                                                        bool trusts_site);
 
+  // How many operators agree that this one takes snapshots, by the word of any server. It counts
+  // too.
+  std::uint32_t consents(const Bytes& taker);
   // Asks them to hold the state at this sequence number, or their present one if that is later.
   void hold(Sequence sequence);
   // Waits at most so long for enough of them to have signed one state since then.

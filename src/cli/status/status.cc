@@ -8,7 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "cli/client/operator_client.h"
+#include "cli/client/store_order.h"
+#include "cli/cluster/single_points.h"
 #include "cli/commands.h"
 #include "cli/graph/graph_start.h"
 #include "cli/status/build_status.h"
@@ -37,6 +38,7 @@ struct StatusFlags {
   OperatorOptions connection;
   bool json = false;
   bool counters = false;
+  bool single_points = false;
 };
 
 using Failures = std::map<ServerId, std::string>;  // of those that do not answer: why
@@ -337,6 +339,8 @@ void print_json(const epochs::Epoch& epoch, const Statuses& statuses, const Fail
   out["epoch"] = epoch.number;
   out["change_is_pending"] = change.is_pending;
   out["change_lacks_approval"] = change.lacks_approval;
+  out["open_actions"] = reached(epoch.config, without_trusted_nodes(epoch.config, statuses),
+                                &wire::StatusReply::open_actions);
   out["agreed_time"] = agreed_time_of(clocks);
   out["replaced_for_slowness"] = nlohmann::json::array();
   for (const Replacement& one : confirmed_replacements(epoch.config, statuses)) {
@@ -456,6 +460,9 @@ void print_table(const epochs::Epoch& epoch, const Statuses& statuses, const Fai
   fmt::print("{}", describe_builds(epoch.config, statuses));
   fmt::print("The configuration is that of epoch {}.\n", epoch.number);
   if (change.is_pending) fmt::print("{}\n", describe_pending_change(change));
+  if (reached(epoch.config, holders, &wire::StatusReply::open_actions) > 0) {
+    fmt::print("An action waits for approval: see `steward approve`.\n");
+  }
   for (const Problem& problem : health.problems) fmt::print("! {}\n", problem.text);
   fmt::print("{} {}\n", health.healthy ? "The cluster works." : "The cluster is unhealthy.",
              health.can_lose);
@@ -504,7 +511,26 @@ Result<StatusRound> ask_in_newest_epoch(const OperatorOptions& connection) {
   return ask_for_status(connection);
 }
 
+// A cluster with a service of its own has no rules.
+int list_single_points(const StatusFlags& flags) {
+  if (Status may = check_operator_or_auditor(flags.connection); !may)
+    return process::report(may.error());
+  kv::Request question;
+  question.set_rules_order("");
+  const auto response = submit_store_order({flags.connection}, question);
+  if (!response && response.error().code != ErrorCode::kBadInput)
+    return process::report(response.error());
+  kv::RuleSet rules;
+  if (response && !rules.ParseFromString(response->rules()))
+    return process::report(unanswered_order());
+  const auto points = single_points(flags.connection.loaded->chain.current(), rules);
+  flags.json ? fmt::print("{}\n", nlohmann::json{{"single_points", points}}.dump(2))
+             : print_single_points(points);
+  return process::kExitOk;
+}
+
 int run(const StatusFlags& flags) {
+  if (flags.single_points) return list_single_points(flags);
   const auto heard = ask_in_newest_epoch(flags.connection);
   if (!heard) return process::report(heard.error());
   const Statuses& statuses = heard->statuses;
@@ -537,6 +563,9 @@ void add_status(process::Verb app, int& exit_code) {
   add_operator_options(verb, flags->connection);
   verb.add_flag("--json", flags->json, "Print everything that the servers report, as JSON");
   verb.add_flag("--counters", flags->counters, "Also print the counters of every server");
+  verb.add_flag("--single-points", flags->single_points,
+                "Instead, list the single keys and machines that could corrupt the\n"
+                "data. This needs the key of an operator or an auditor");
   verb.callback([flags, &exit_code] { exit_code = run(*flags); });
 }
 

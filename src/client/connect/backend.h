@@ -23,6 +23,7 @@ inline constexpr Duration kRequestDeadline = 60s;
 struct Answer {
   Sequence sequence = 0;
   Bytes result;
+  std::string proof = {};  // Only prove() gives one, and only for a read that can be proved.
 };
 
 class Backend {
@@ -51,6 +52,11 @@ class Backend {
   // its result at the expense of others.
   virtual void order_read(Bytes payload, bool packed, Callback done) {
     submit(std::move(payload), packed, std::move(done));
+  }
+
+  // It orders a read, and has the servers sign its reply (docs/protocols/proofs.md).
+  virtual void prove(Bytes payload, Bytes /*nonce*/, Callback done) {
+    order_read(std::move(payload), false, std::move(done));
   }
 
   // Answered from a state at or after `min_sequence`.

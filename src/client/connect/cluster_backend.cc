@@ -21,6 +21,8 @@
 #include "net/no_room.h"
 #include "protocol/epochs/disabled_clients.h"
 #include "protocol/epochs/peer_labels.h"
+#include "protocol/epochs/proof.h"
+#include "wire/claimed_result.h"
 #include "wire/founding_advice.h"
 #include "wire/pack.h"
 #include "wire/schema.h"
@@ -50,11 +52,23 @@ client::Options client_options(const ClusterBackendOptions& options, const Bytes
   out.client = options.signer->public_key();
   out.origin = origin;
   out.read_receipt = client::receipt_reader(options.config, options.site, options.directory);
+  out.claim_signer = client::claim_checker(options.config, options.site, options.directory);
   out.epoch_start = options.chain->current().initial_state().position();
   out.epoch = options.chain->current().number;
   out.max_outstanding += options.extra_requests;
   out.sessions_apart = std::random_device()();
   return out;
+}
+
+// A proof has the chain as it is now, because the client has checked the signatures under its keys.
+Answer answer_of(client::Completion completion, const epochs::Chain& chain) {
+  Answer answer{completion.sequence, std::move(completion.result).value()};
+  if (completion.signatures.empty()) return answer;
+  const BytesView claim = wire::ClaimedResult::decode(answer.result).value().claim;
+  answer.proof = epochs::Proof{chain.cluster_id(), chain.to_file(), answer.sequence, Bytes(claim),
+                               std::move(completion.signatures)}
+                     .to_text();
+  return answer;
 }
 
 // The error of a request that has failed because the client's key is disabled.
@@ -448,11 +462,11 @@ void ClusterBackend::Impl::complete(client::Completion completion) {
       completion.result = Error{failure.code, failure.message + "; " + refusals_.begin()->second};
     }
   }
-  boost::asio::post(context_,
-                    [done = std::move(request.done), completion = std::move(completion)]() mutable {
-                      if (!completion.result) return done(completion.result.error());
-                      done(Answer{completion.sequence, std::move(completion.result).value()});
-                    });
+  Result<Answer> answer = completion.result
+                              ? Result<Answer>(answer_of(std::move(completion), watch_.chain()))
+                              : completion.result.error();
+  boost::asio::post(context_, [done = std::move(request.done),
+                               answer = std::move(answer)]() mutable { done(std::move(answer)); });
 }
 
 std::vector<std::pair<std::string, std::string>> ClusterBackend::Impl::facts() const {
@@ -536,6 +550,30 @@ void ClusterBackend::query(Bytes payload, bool packed, Sequence min_sequence, Ca
 void ClusterBackend::order_read(Bytes payload, bool packed, Callback done) {
   impl_->request(Impl::Kind::kUpdate, std::move(done), [&](auto& client, auto token, auto& out) {
     client.order_read(std::move(payload), token, options().deadline, out, packed);
+  });
+}
+// Where a whole site may lie, the signatures of one site prove nothing.
+void ClusterBackend::prove(Bytes payload, Bytes nonce, Callback done) {
+  const ClusterConfig& config = options().config;
+  const bool hears_enough = config.cross_site_answers || options().needs_several_sites ||
+                            config.quorums().one_correct() == 1;
+  const auto unwrap = [hears_enough, done = std::move(done)](Result<Answer> answer) {
+    if (!answer) return done(answer.error());
+    if (!hears_enough) {
+      return done(
+          bad_input("a proof needs the signatures of several sites, and this client asks only "
+                    "its own: set cross_site_answers"));
+    }
+    answer->result = Bytes(wire::ClaimedResult::decode(answer->result).value().result);
+    done(std::move(answer));
+  };
+  impl_->request(Impl::Kind::kUpdate, unwrap, [&](auto& client, auto token, auto& out) {
+    client.prove(std::move(payload), std::move(nonce), token, options().deadline, out);
+  });
+}
+void ClusterBackend::act(Bytes step, bool only_asks, Callback done) {
+  impl_->request(Impl::Kind::kUpdate, std::move(done), [&](auto& client, auto token, auto& out) {
+    client.act(std::move(step), only_asks, token, options().deadline, out);
   });
 }
 void ClusterBackend::order_barrier(Callback done) {

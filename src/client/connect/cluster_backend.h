@@ -51,6 +51,7 @@ class ClusterBackend : public Backend {
   void submit_once(Bytes payload, bool packed, bool has_deadline, Callback done) override;
   void query(Bytes payload, bool packed, Sequence min_sequence, Callback done) override;
   void order_read(Bytes payload, bool packed, Callback done) override;
+  void prove(Bytes payload, Bytes nonce, Callback done) override;
   void query_linearizable(Bytes payload, bool packed, Sequence min_sequence,
                           Callback done) override;
   bool tries_quorum_reads() override;
@@ -59,6 +60,7 @@ class ClusterBackend : public Backend {
   std::optional<bool> keeps_graph() const override;
   void restore(Bytes step, Callback done);
   void reconfigure(Bytes step, Callback done);
+  void act(Bytes step, bool only_asks, Callback done);
   // These three are those of client::Client.
   void order_barrier(Callback done);
   void watch_progress();

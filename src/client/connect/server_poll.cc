@@ -38,6 +38,7 @@ ServerPoll::Answers ServerPoll::ask(const Members& members, const wire::ClientMe
   send(members, question, [&question](const epochs::Member&, const wire::ClientMessage& message) {
     if (question.has_status_request()) return message.has_status_reply();
     if (question.has_founding_request()) return message.has_founding_reply();
+    if (question.has_snapshot_request()) return message.has_snapshot_reply();
     return message.has_epoch_reply() && !is_late(message.epoch_reply(), question.epoch_request());
   });
   wait(Clock::now() + timeout, [&] { return has_heard_all() || (is_enough && is_enough()); });

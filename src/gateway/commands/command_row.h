@@ -34,7 +34,7 @@ struct LoginCommand {
 enum class Control : std::uint8_t { kMulti, kExec, kDiscard, kReset, kQuit };
 
 // These depend on what the cluster answers in their round, or has answered before.
-enum class Inquiry : std::uint8_t { kInfo, kAclLog, kConfigGet, kConfigSet };
+enum class Inquiry : std::uint8_t { kInfo, kAclLog, kConfigGet, kConfigSet, kProve };
 
 // One of SUBSCRIBE, PSUBSCRIBE, UNSUBSCRIBE and PUNSUBSCRIBE.
 struct SubscriptionVerb {

@@ -209,6 +209,8 @@ constexpr LocalCommand kLocalCommands[] = {
           "Begins a transaction"),
     local("ping", -1, run_ping, kOnConnections, {kFast}, {Trait::kServesSubscribers}, "1.0.0",
           "Returns PONG or its argument"),
+    local("prove", -3, Inquiry::kProve, kOnServer + kv::Category::kRead, {kNoScript}, {}, "7.0.0",
+          "Returns the reply to a read with the signatures of the servers"),
     subscription({.name = "psubscribe", .joins = true, .of_patterns = true},
                  "Subscribes to the channels that match patterns"),
     subscription({.name = "punsubscribe", .of_patterns = true}, "Ends subscriptions to patterns"),

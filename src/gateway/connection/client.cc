@@ -512,7 +512,8 @@ bool Client::write(Budget& budget) {
   return true;
 }
 
-void Client::answered(const Result<Bytes>& result, std::optional<PoppedElements> popped) {
+void Client::answered(const Result<Bytes>& result, std::optional<PoppedElements> popped,
+                      const std::string& proof) {
   popped_ = std::move(popped);
   if (popped_ && has_left_pop()) return end();
   if (std::exchange(hold_, nullptr)) deadline_.reset();
@@ -523,7 +524,7 @@ void Client::answered(const Result<Bytes>& result, std::optional<PoppedElements>
   has_sent_write_ = is_paused_ = false;
   stall_ = {};
   common_.buffers.forget(number_);
-  connection_->complete(result);
+  connection_->complete(result, proof);
   if (popped_ && (finished_ || stream_->has_hung_up())) return probe_reader();
   take_turn(kShortTurn);
 }

@@ -39,7 +39,8 @@ class Client : public std::enable_shared_from_this<Client> {
   void tick(Duration now);
   // The request that has waited for the scheduler, and the end of it.
   Connection::Request take_request();
-  void answered(const Result<Bytes>& result, std::optional<PoppedElements> popped = {});
+  void answered(const Result<Bytes>& result, std::optional<PoppedElements> popped = {},
+                const std::string& proof = {});
   const ClientWait& wait() const { return client_wait_; }
   const Connection& connection() const { return *connection_; }
   // The request has left. If it can be taken for the original of a resend, the next tick notes it.

@@ -171,6 +171,9 @@ void Common::send(std::uint64_t number, Connection::Request request) {
       [this, number](Result<connect::Answer> answer, std::optional<PoppedElements> popped = {}) {
         answered(number, std::move(answer), std::move(popped));
       });
+  if (!request.nonce.empty()) {
+    return backend.prove(std::move(request.payload), std::move(request.nonce), on_answer);
+  }
   // Celery records each job in a transaction, and exits with the only copy if that times out.
   const bool is_awaited = request.pop || request.may_record_job;
   auto done = is_awaited ? pops->add(request.pop, now() - request.held_for, on_answer)
@@ -273,7 +276,7 @@ void Common::answered(std::uint64_t number, Result<connect::Answer> answer,
     if (popped) gave_job_at_ = now();
     if (gave_job_at_ >= catches_up_until_) gave_job_before_freeze_at_ = gave_job_at_;
     if (found != clients.end() && !is_too_late) {
-      found->second->answered(std::move(answer->result), std::move(popped));
+      found->second->answered(std::move(answer->result), std::move(popped), answer->proof);
     } else if (popped) {
       pops->returns().add(*std::move(popped));
       tell(number, Error{ErrorCode::kUnavailable,

@@ -5,6 +5,7 @@
 #include "gateway/commands/config_commands.h"
 #include "gateway/commands/describe.h"
 #include "gateway/commands/local_commands.h"
+#include "gateway/commands/proofs.h"
 #include "gateway/commands/replies.h"
 #include "gateway/commands/selection.h"
 #include "gateway/connection/resends.h"
@@ -42,6 +43,7 @@ bool needs_answer_first(const ParsedCommand& next, const kv::Request& earlier, b
   // A blocking pop begins with a read under the gateway's own login, and its result is awaited for
   // longer than any other. A move can share an update that is needed anyway.
   if (kv::waits(*row.spec, next.command)) return !row.spec->moves() || !has_write;
+  if (row.is(Inquiry::kProve)) return true;
   // ACL LOG has to show the refusals of the earlier commands, and an earlier CONFIG GET must not
   // show a later CONFIG SET.
   return row.is(Inquiry::kAclLog) || (row.is(Inquiry::kConfigSet) && earlier.wants_memory());
@@ -195,6 +197,7 @@ Connection::Request Connection::make_request(std::size_t values) {
   Request out{exchange_.next(route, shared_.host.wall_clock(), whole ? SIZE_MAX : values),
               pop_.ordered_pop(), request_.atomic()};
   out.is_linearizable = !out.update && slots_.is_linearizable();
+  out.nonce = nonce_;
   out.writes = out.update && exchange_.writes();
   if (out.pop && route.is_tracked) out.pop->author = author_.name();
   return out;
@@ -401,6 +404,8 @@ void Connection::run_inquiry(Inquiry inquiry, const kv::Command& command) {
   switch (inquiry) {
     case Inquiry::kInfo:
       return run_info(command);
+    case Inquiry::kProve:
+      return run_prove(command);
     case Inquiry::kAclLog:
       shared_.acl_log.run(command, value);
       return reply(value);
@@ -414,6 +419,16 @@ void Connection::run_inquiry(Inquiry inquiry, const kv::Command& command) {
         return reply(value);
       return ask_memory({.kind = Slot::Kind::kConfig, .text = value.SerializeAsString()});
   }
+}
+
+void Connection::run_prove(const kv::Command& command) {
+  auto read = read_to_prove(command, session_, request_.atomic());
+  if (!read) return reply_error(read.error().message);
+  round_closed_ = true;
+  nonce_ = command.args(1);
+  exchange_.use_agreed_time();
+  const kv::CommandSpec& spec = kv::check(*read).spec();
+  ask_service(spec, *std::move(read), {.kind = Slot::Kind::kService, .ordered = true});
 }
 
 void Connection::run_info(const kv::Command& command) {
@@ -470,7 +485,7 @@ void Connection::reply(const kv::Value& value) {
   slots_.add_ready(std::move(text));
 }
 
-void Connection::complete(const Result<Bytes>& result) {
+void Connection::complete(const Result<Bytes>& result, const std::string& proof) {
   if (!waiting_) return;
   waiting_ = false;
   if (!result.ok() && result.error().code == ErrorCode::kOutsideWindow) {
@@ -486,6 +501,7 @@ void Connection::complete(const Result<Bytes>& result) {
   if (!progress) return fill_all(progress.error().message);
   shared_.acl_log.add_all(request_, response, session_);
   if (*progress == Progress::kSenseless) return fill_all("ERR the service's answer makes no sense");
+  if (!nonce_.empty() && response.values_size() == 1) put_proof(proof, *response.mutable_values(0));
   // Later commands must not get the time of a round that waits.
   round_closed_ |= *progress == Progress::kAwaitsTime;
   output_.reserve(output_.size() + result->size() + result->size() / 16);
@@ -562,6 +578,7 @@ void Connection::finish_round() {
   slots_.clear();
   round_cost_ = round_arguments_ = 0;
   round_closed_ = false;
+  nonce_.clear();
   author_ = {};
 }
 

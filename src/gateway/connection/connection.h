@@ -31,6 +31,7 @@ class Connection {
     bool writes = false;           // An update may also be an ordered read.
     bool may_record_job = false;   // The Client sets it for a transaction soon after a pop.
     Duration held_for{};           // behind changes of subscriptions
+    Bytes nonce = {};              // It is set only for a read that is to be proved.
 
     // A worker that gets an error for the record of its job may exit with the only copy.
     bool has_window() const { return writes && !may_record_job; }
@@ -87,7 +88,7 @@ class Connection {
 
   // The result of the request under way: a kv::Response, within an audit::Response if there is
   // accountability, or why there is none. After kOutsideWindow, advance() asks again.
-  void complete(const Result<Bytes>& result);
+  void complete(const Result<Bytes>& result, const std::string& proof = {});
 
   // Bytes to write; the caller empties it.
   Bytes& output() { return output_; }
@@ -122,6 +123,7 @@ class Connection {
   void run_on_store(const kv::CommandSpec& spec, kv::Command command);
   void run_pop(const kv::CommandSpec& spec, kv::Command command);
   void run_inquiry(Inquiry inquiry, const kv::Command& command);
+  void run_prove(const kv::Command& command);
   void run_info(const kv::Command& command);
   void ask_memory(Slot slot);
   void ask_nothing(Slot slot);
@@ -155,6 +157,7 @@ class Connection {
   std::size_t round_cost_ = 0;
   std::size_t round_arguments_ = 0;
   bool round_closed_ = false;  // a transaction travels alone
+  Bytes nonce_;                // So does a read that is to be proved.
 
   bool waiting_ = false;
   bool closing_ = false;

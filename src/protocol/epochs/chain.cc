@@ -104,6 +104,7 @@ Result<Epoch> Chain::decode(const wire::Configuration& listed) const {
     keys->client_names.push_back(client.name());
     if (client.role() == wire::ROLE_OPERATOR) keys->operators.push_back(client.key());
     if (client.role() == wire::ROLE_READER) keys->readers.push_back(client.key());
+    if (client.role() == wire::ROLE_AUDITOR) keys->auditors.push_back(client.key());
   }
   return Epoch{current().number + 1, std::move(*config), std::move(keys), listed};
 }

@@ -24,6 +24,7 @@ std::int64_t count_among(const std::vector<Bytes>& keys, const std::set<Bytes>& 
 
 wire::ClientRole role_of(const crypto::KeyDirectory& keys, const Bytes& client) {
   if (keys.is_operator(client)) return wire::ROLE_OPERATOR;
+  if (keys.is_auditor(client)) return wire::ROLE_AUDITOR;
   return keys.is_reader(client) ? wire::ROLE_READER : wire::ROLE_CLIENT;
 }
 

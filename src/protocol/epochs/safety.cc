@@ -121,6 +121,13 @@ Status check_clients(const Epoch& now, const Epoch& next) {
     if (!crypto::is_key_name(client.name())) {
       return bad_input("the name of a client is 1 to 64 letters, digits, '.', '_' or '-'");
     }
+    // An unknown role would have the rights of an ordinary client.
+    if (!wire::ClientRole_IsValid(client.role())) {
+      return bad_input("client '" + client.name() + "' has a role that this release does not know");
+    }
+    if (client.role() == wire::ROLE_AUDITOR && !Rules(next.keys->rules).has(Feature::kApprovals)) {
+      return bad_input("an auditor needs cluster version 10: upgrade all servers first");
+    }
     if (!names.insert(client.name()).second) {
       return bad_input("there is a client '" + client.name() + "' already: choose another name");
     }

@@ -18,22 +18,24 @@ void renew_keys(step::ConnectionId connection, const verify::RefreshOrdered& com
   box.output().to_clients.push_back(std::move(answer));
 }
 
-void declare_gone(const verify::DeclaredGone& statement, const EpochConfig& epoch,
-                  Ordering& ordering, step::Outbox& box) {
+void GoneStatements::take(const verify::DeclaredGone& statement, Ordering& ordering) {
   const wire::GoneRequest& request = statement.request;
-  const bool is_near = request.site() == epoch.self.site;
-  if (std::ranges::count(request.runs(), epoch.nonce) == 0 || request.has_server() != is_near) {
-    return box.count(counters::kStaleStatement);
+  const bool is_near = request.site() == epoch_.self.site;
+  if (std::ranges::count(request.runs(), epoch_.nonce) == 0 || request.has_server() != is_near) {
+    return box_.count(counters::kStaleStatement);
   }
-  probe<"operator declares a peer gone">();
-  const std::string site = request.site() < epoch.cluster.sites.size()
-                               ? epoch.cluster.sites[request.site()].name
+  const std::string site = request.site() < epoch_.cluster.sites.size()
+                               ? epoch_.cluster.sites[request.site()].name
                                : std::to_string(request.site());
-  const std::string peer = is_near ? "server " + wire::server_label(epoch.cluster, *epoch.keys,
-                                                                    box.in_site(request.server()))
+  const std::string peer = is_near ? "server " + wire::server_label(epoch_.cluster, *epoch_.keys,
+                                                                    box_.in_site(request.server()))
                                    : "site " + site;
-  box.output().orders.push_back("statement of " + to_hex(statement.client) + ": " + peer +
-                                " is gone");
+  if (!signers_[peer].insert(statement.client).second) return;
+  box_.output().orders.push_back("statement of " + to_hex(statement.client) + ": " + peer +
+                                 " is gone");
+  if (signers_[peer].size() < epoch_.keys->operators_needed) return;
+  probe<"operator declares a peer gone">();
+  signers_.erase(peer);
   ordering.declare_gone(request);
 }
 

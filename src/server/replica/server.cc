@@ -109,6 +109,7 @@ class WiredServer final : public Server {
   EpochExchange exchange_;
   Handover handover_;
   Quarantine quarantine_;
+  ordering::GoneStatements gone_{epoch_, box_};
   state::BacklogRecords own_backlog_{snapshots_.pages().forest()};
   std::unique_ptr<ordering::Ordering> ordering_;
   bool is_loaded_ = false;      // the service holds the snapshot
@@ -138,11 +139,11 @@ WiredServer::WiredServer(Options& options, const epochs::Chain& chain)
       transfer_(execution_, snapshots_, forks_),
       holder_(execution_, box_),
       reporter_(epoch_, options.signer, execution_, upgrade_, box_),
-      exchange_(chain, chain.current().member(epoch_.self), memory_->run, std::move(options.signer),
-                box_),
+      exchange_(chain, chain.current().member(epoch_.self), memory_->run, options.signer, box_),
       handover_(epoch_, exchange_, execution_, snapshots_, box_),
       quarantine_(epoch_, exchange_, memory_, box_) {
   execution_.admin_log().continue_from(memory_->admin_commands);
+  answers_.sign_claims_with(options.signer);
 }
 
 // --- opening and starting
@@ -386,7 +387,7 @@ void WiredServer::on_client_message(const FromClient& input) {
       },
       [&](const verify::FoundingAsked& in) { quarantine_.on_request(connection, in); },
       [&](const verify::DeclaredGone& in) {
-        ordering::declare_gone(in, epoch_, *ordering_, box_);
+        gone_.take(in, *ordering_);
         box_.tell_status(connection, in.request.id(), status());
       }};
   std::visit(take, *input.message);

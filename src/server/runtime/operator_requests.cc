@@ -30,7 +30,9 @@ bool OperatorRequests::handles(const wire::ClientMessage& request) const {
 }
 
 Status OperatorRequests::check_sender(const Bytes& key, const wire::ClientMessage& request) const {
-  if (directory_.is_operator(key)) return {};
+  if (request.has_cut_request() ? directory_.is_operator(key) : directory_.may_inspect(key)) {
+    return {};
+  }
   const std::string what = request.has_cut_request() ? "a cut" : "a question about the graph";
   return Error{ErrorCode::kPermission, what + " by somebody who is no operator"};
 }

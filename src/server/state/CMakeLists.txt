@@ -1,6 +1,7 @@
 # A trusted node uses this part, and must not link the records.
 steward_library(state_without_records
   SOURCES change_state.cc client_table.cc fork_watch.cc execution_progress.cc sessions.cc
+    proposals.cc
   DEPS steward_step HEADERS wire JOINED)
 steward_library(state
   SOURCES agreed_clock.cc checkpoint_store.cc client_answers.cc execution.cc transfer/routes.cc
@@ -11,6 +12,7 @@ steward_library(state
     stored_states.cc transfer/transfer.cc transfer/wishes.cc service_runner.cc signal_waiters.cc state_pages.cc
     backlog_records.cc transfer/recent_states.cc prefetcher.cc state_conversion.cc
     transfer/link_window.cc transfer/partial_snapshot.cc transfer/sharing.cc
+    actions/action_log.cc actions/open_actions.cc
   DEPS steward_state_without_records steward_records HEADERS wire JOINED)
 steward_test(state
   SOURCES agreed_clock_test.cc change_state_test.cc checkpoint_store_test.cc client_table_test.cc

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "server/state/proposals.h"
 #include "wire/limits.h"
 #include "wire/schema.h"
 #include "wire/signing.h"
@@ -65,35 +66,6 @@ bool has_later_fields(const wire::ChangeStep& step, Rules rules) {
 // Otherwise any one operator can withdraw a change, and so nothing is gained by restraining it.
 bool has_own_proposals(const crypto::KeyDirectory& keys, Rules rules) {
   return keys.operators_needed > 1 && rules.has(Feature::kOwnProposals);
-}
-
-bool has_signed(const wire::SignedChange& change, const Bytes& key) {
-  return std::ranges::count(change.signatures(), key, &wire::KeySignature::key) > 0;
-}
-
-using Proposals = google::protobuf::RepeatedPtrField<wire::SignedChange>;
-
-// A proposal that nobody supports any more disappears.
-void retract(const Bytes& key, Proposals& proposals) {
-  for (wire::SignedChange& proposal : proposals) {
-    auto& signatures = *proposal.mutable_signatures();
-    const auto own = std::ranges::find(signatures, key, &wire::KeySignature::key);
-    if (own != signatures.end()) signatures.erase(own);
-  }
-  const auto unsupported =
-      std::ranges::find(proposals, 0, [](const auto& one) { return one.signatures_size(); });
-  if (unsupported != proposals.end()) proposals.erase(unsupported);
-}
-
-// It ends the operator's turn, and returns false without an effect if `turn` is another one.
-bool take_turn(const Bytes& key, std::uint64_t turn, wire::ChangePage& page) {
-  auto& turns = *page.mutable_turns();
-  const auto last = std::ranges::find(turns, key, &wire::OperatorTurn::key);
-  if (turn != (last == turns.end() ? 0 : last->turn())) return false;
-  wire::OperatorTurn& next = last == turns.end() ? *turns.Add() : *last;
-  next.set_key(key);
-  next.set_turn(turn + 1);
-  return true;
 }
 
 // With turns, the approval takes back this operator's request for a withdrawal or a replacement,
@@ -206,14 +178,10 @@ Result<std::string> ChangeState::support(const wire::ChangeStep& step, const wir
   const Bytes& encoded = step.propose().change();
   const wire::KeySignature& by = step.propose().signatures(0);
   Proposals proposals = page_.proposals();
-  auto same = std::ranges::find(proposals, encoded, &wire::SignedChange::change);
+  const auto same = std::ranges::find(proposals, encoded, &wire::SignedChange::change);
   if (same != proposals.end() && has_signed(*same, by.key())) return std::string();
-  retract(by.key(), proposals);
-  same = std::ranges::find(proposals, encoded, &wire::SignedChange::change);
   const bool is_new = same == proposals.end();
-  wire::SignedChange& proposal = is_new ? *proposals.Add() : *same;
-  proposal.set_change(encoded);
-  *proposal.add_signatures() = by;
+  const wire::SignedChange& proposal = move_signature(by, encoded, proposals);
   if (bytes_of(proposals) > limits::kMaxProposedBytes) {
     return bad_input("too many proposals wait for approval: withdraw them");
   }

@@ -5,7 +5,9 @@
 
 #include "common/probe.h"
 #include "server/state/counters.h"
+#include "wire/claimed_result.h"
 #include "wire/sessions.h"
+#include "wire/signing.h"
 #include "wire/status_counters.h"
 
 namespace steward::state {
@@ -54,6 +56,12 @@ std::vector<site::UpdateKey> ClientAnswers::send_replies() {
   std::vector<site::UpdateKey> answered;
   for (wire::Reply& reply : execution_.take_replies()) {
     answered.push_back({reply.client(), reply.session(), reply.timestamp()});
+    if (reply.has_claim_signature() && signer_) {
+      probe<"claim signed">();
+      const BytesView claim = wire::ClaimedResult::decode(reply.result()).value().claim;
+      reply.set_claim_signature(
+          signer_->sign(wire::claim_statement(*execution_.keys(), reply.sequence(), claim)));
+    }
     // A server that is connected as a guest would take this for the answer to its question.
     if (!execution_.is_server(reply.client())) tell(std::move(reply));
   }

@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -29,6 +30,10 @@ class ClientAnswers final : public step::Replies {
   void asked(const site::UpdateKey& key, bool kept);
   // An executor adds this receipt to its answers to reads. It outlives this object's last read.
   void show_receipt(const Bytes& receipt) { receipt_ = &receipt; }
+  // Without a signer, no claim is signed.
+  void sign_claims_with(std::shared_ptr<const crypto::Signer> signer) {
+    signer_ = std::move(signer);
+  }
   // The read also waits until the site's own order is executed up to `horizon`. Without one, it is
   // dropped.
   void read(step::ConnectionId connection, const wire::Query& query,
@@ -76,6 +81,7 @@ class ClientAnswers final : public step::Replies {
   const std::uint32_t epoch_;  // its number
   const Rules oldest_served_;
   const Bytes* receipt_ = nullptr;
+  std::shared_ptr<const crypto::Signer> signer_;
   Sequence executed_batches_ = 0;
   // The waiting reads were last examined at this position and that number, and none has come since.
   std::optional<std::pair<Sequence, Sequence>> scheduled_at_;

@@ -5,6 +5,8 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "wire/claimed_result.h"
+#include "wire/schema.h"
 #include "wire/write_window.h"
 
 namespace steward::state {
@@ -25,8 +27,11 @@ Execution::Execution(std::unique_ptr<StateMachine> service, PageSet& pages,
       sessions_(progress_, table),
       clock_(std::move(clocks)),
       restore_(*service_, pages, keys_ == nullptr ? 1 : keys_->operators_needed),
+      actions_(keys_.get()),
+      action_log_(pages),
       runner_(*service_, pages, keys_.get(), progress_, admin_log_),
-      pages_(pages, *service_, progress_, sessions_, clock_, admin_log_, restore_) {
+      pages_(pages, *service_, progress_, sessions_, clock_, admin_log_, restore_, actions_,
+             action_log_) {
   pages_.set_rules(keys_ == nullptr ? Rules::newest() : Rules(keys_->rules));
 }
 
@@ -57,6 +62,11 @@ void Execution::execute_update(BytesView item) {
   if (rules().has(Feature::kAwaitedResults)) sessions_.acknowledge(*decision);
   Bytes result = apply(*decision);
   if (makes_replies_) replies_.push_back(sessions_.first_reply(*decision, result));
+  // The table keeps no such result, so no other update can ever get a signature for it.
+  if (makes_replies_ && asks_for_claim(update) &&
+      !wire::ClaimedResult::decode(result).value().claim.empty()) {
+    replies_.back().set_claim_signature("");
+  }
   if (update.is_read() && rules().has(Feature::kUnstoredReads)) {
     probe<"result of an ordered read is not kept">();
     return sessions_.record_read(*decision);
@@ -77,7 +87,8 @@ Bytes Execution::apply(const Sessions::Decision& decision) {
     return {};
   }
   const UpdateKind kind = kind_of(update);
-  if (kind == UpdateKind::kRestoreStep) return restore(update);
+  if (kind == UpdateKind::kRestoreStep) return restore(decision);
+  if (kind == UpdateKind::kActionStep) return take_action_step(decision);
   if (!rules().has(Feature::kRestoreIntoEmptyStore)) restore_.abandon();
   if (kind == UpdateKind::kForService) return apply_in_window(decision);
   if (is_restoring()) probe<"restore outlasts a step of a change">();
@@ -89,16 +100,13 @@ Bytes Execution::apply(const Sessions::Decision& decision) {
 
 Bytes Execution::apply_in_window(const Sessions::Decision& decision) {
   const wire::Update& update = decision.update;
-  const BytesView signed_part = decision.signed_update.update();
   if (update.is_barrier() && rules().has(Feature::kReadBarriers)) {
     probe<"barrier ordered">();
     clock_.start_ticking();
     pass_over();
     return {};
   }
-  if (update.margin_ms() == 0 || !rules().has(Feature::kWriteWindows)) {
-    return serve(update, signed_part);
-  }
+  if (update.margin_ms() == 0 || !rules().has(Feature::kWriteWindows)) return serve(decision);
   clock_.start_ticking();
   const UnixMs now = clock_.now();
   // Stamps go on while wrong clocks hold agreed time still, so no write is postponed for good.
@@ -109,16 +117,37 @@ Bytes Execution::apply_in_window(const Sessions::Decision& decision) {
   } else if (!sessions_.make_room(decision, latest)) {
     probe<"write is postponed for lack of room for its result">();
   } else {
-    return wire::timed_result(now, serve(update, signed_part));
+    return wire::timed_result(now, serve(decision));
   }
   pass_over();
   return wire::timed_result(now, std::nullopt);
 }
 
-Bytes Execution::serve(const wire::Update& update, BytesView signed_part) {
-  Bytes result = runner_.execute(update, signed_part, is_from_operator(update));
+Bytes Execution::serve(const Sessions::Decision& decision) {
+  const wire::Update& update = decision.update;
+  const Bytes& client = update.client();
+  const BytesView signed_part = decision.signed_update.update();
+  const bool is_operator = keys_ != nullptr && keys_->is_operator(client);
+  const bool acts_alone = is_operator && !runner_.needs_approval(client);
+  const std::uint64_t before = updates_of_clients(progress_, clock_);
+  Bytes result = asks_for_claim(update) ? runner_.execute_with_claim(update, signed_part)
+                                        : runner_.execute(update, signed_part, acts_alone);
+  if (const Bytes words = runner_.take_words(); !words.empty()) log_command(decision, words);
+  // These keys cannot change a user's service, and so must not prevent its restore.
+  if (keys_ != nullptr && keys_->may_inspect(client) && !acts_alone &&
+      !runner_.built_in().is_store()) {
+    for (auto each = before; each < updates_of_clients(progress_, clock_); ++each)
+      restore_.pass(each);
+  }
   restore_.abandon_unless_empty(updates_of_clients(progress_, clock_));
   return result;
+}
+
+// With a window, or as a barrier, the result would have another form.
+bool Execution::asks_for_claim(const wire::Update& update) const {
+  return !update.nonce().empty() && update.is_read() && rules().has(Feature::kUnstoredReads) &&
+         update.margin_ms() == 0 && !update.is_barrier() && !update.packed() &&
+         kind_of(update) == UpdateKind::kForService;
 }
 
 // The service has not seen this update, so it is as fit for a restore as it was.
@@ -127,15 +156,85 @@ void Execution::pass_over() {
   progress_.count_update();
 }
 
-Bytes Execution::restore(const wire::Update& update) {
+Bytes Execution::restore(const Sessions::Decision& decision) {
+  const wire::Update& update = decision.update;
+  const Bytes& client = update.client();
+  const bool acts_alone = keys_->is_operator(client) && !runner_.needs_approval(client);
+  const Restore::Sender sender{client, acts_alone, runner_.may_read_everything(client)};
   pages_.flush_sessions();
-  Bytes result = restore_.execute(update.payload(), updates_of_clients(progress_, clock_), rules());
+  Bytes result =
+      restore_.execute(update.payload(), sender, updates_of_clients(progress_, clock_), rules());
   progress_.count_update();
   if (const auto command = restore_.take_order()) {
-    admin_log_.add(position(), update.client(), *command, rules());
+    admin_log_.add(position(), client, *command, rules());
+    log_command(decision, *command);
   }
   return result;
 }
+
+// --- actions
+
+Bytes Execution::take_action_step(const Sessions::Decision& decision) {
+  const Bytes& sender = decision.update.client();
+  const auto step = wire::read<wire::ActionStep>(decision.update.payload(), "step of an action");
+  const auto decided = step ? actions_.take(*step, sender) : step.error();
+  wire::ActionResult result;
+  if (!decided) result.set_refusal(decided.error().message);
+  if (decided && *decided) {
+    result.set_result(execute_action(**decided, sender));
+  } else {
+    pass_over();
+  }
+  actions_.describe(step ? *step : wire::ActionStep(), sender, result);
+  if (step && step->has_reads_log()) *result.mutable_log() = action_log_.page(step->reads_log());
+  return result.SerializeAsString();
+}
+
+// The service takes the last signer for the author.
+Bytes Execution::execute_action(const OpenActions::Decided& decided, const Bytes& sender) {
+  probe<"approved action executed">();
+  const Bytes& encoded = decided.signed_action.change();
+  const auto& signatures = decided.signed_action.signatures();
+  wire::LogEntry entry = entry_about(wire::ENTRY_ACTION, encoded, "");
+  *entry.mutable_signatures() = signatures;
+  Bytes result;
+  if (decided.action.has_restore()) {
+    const Status taken = restore_.approve(decided.action.restore(), signatures,
+                                          updates_of_clients(progress_, clock_));
+    if (!taken) entry.set_failure(result = taken.error().message);
+    entry.set_words(restore_.take_order().value_or(""));
+    if (taken) admin_log_.add(position(), sender, entry.words(), rules());
+    pass_over();
+  } else {
+    wire::Update update;
+    update.set_client(sender);
+    update.set_payload(decided.action.payload());
+    result = runner_.execute(update, encoded, /*is_operator=*/true);
+    entry.set_words(runner_.take_words());
+    entry.set_failure(runner_.built_in().error_in(update.payload(), result));
+    restore_.abandon_unless_empty(updates_of_clients(progress_, clock_));
+  }
+  log(std::move(entry));
+  return result;
+}
+
+void Execution::log_command(const Sessions::Decision& decision, BytesView words) {
+  wire::LogEntry entry = entry_about(wire::ENTRY_COMMAND, decision.signed_update.update(), words);
+  if (decision.update.restores()) entry.clear_content();  // It would show data of the snapshot.
+  wire::KeySignature& by = *entry.add_signatures();
+  by.set_key(decision.update.client());
+  by.set_signature(decision.signed_update.signature());
+  log(std::move(entry));
+}
+
+void Execution::log(wire::LogEntry entry) {
+  if (!rules().has(Feature::kApprovals)) return;
+  entry.set_position(position());
+  entry.set_time_ms(clock_.now());
+  action_log_.append(std::move(entry));
+}
+
+// --- changes and upgrades
 
 // If changes had to wait, a stolen operator key could block its revocation by starting restores.
 bool Execution::holds_back(BytesView item) const {
@@ -154,12 +253,15 @@ UpdateKind Execution::kind_of(const wire::Update& update) const {
   return keys_ == nullptr ? UpdateKind::kForService : state::kind_of(update, *keys_, rules());
 }
 
-bool Execution::is_from_operator(const wire::Update& update) const {
-  return keys_ != nullptr && keys_->is_operator(update.client());
-}
-
 Bytes Execution::reconfigure(const wire::Update& update) {
+  const bool had_ended = has_ended();
   ChangeState::Outcome outcome = progress_.execute_change(update.payload(), update.client());
+  if (has_ended() && !had_ended) {
+    const wire::SignedChange& finished = change().pending();
+    wire::LogEntry entry = entry_about(wire::ENTRY_CHANGE, finished.change(), outcome.words);
+    *entry.mutable_signatures() = finished.signatures();
+    log(std::move(entry));
+  }
   if (!outcome.words.empty()) admin_log_.add(position(), update.client(), outcome.words, rules());
   outcome.result.set_rules(rules().number());
   is_marked_ = is_marked_ || outcome.marks;
@@ -173,7 +275,10 @@ Bytes Execution::raise(const wire::Update& update) {
   const std::uint64_t serial = change().serial();
   if (!progress_.admit_raise(update)) return {};
   const Rules raised(update.raise_rules());
-  if (!rules().includes(raised)) pages_.set_rules(raised);
+  if (!rules().includes(raised)) {
+    pages_.set_rules(raised);
+    log(entry_about(wire::ENTRY_UPGRADE, "", "cluster version " + std::to_string(raised.number())));
+  }
   restore_.follow_raise();
   probe<"cluster version raised">();
   std::string words = "rules " + std::to_string(rules().number());
@@ -191,6 +296,9 @@ void Execution::add_status(wire::StatusReply& reply) const {
   reply.set_sessions(sessions_.table().sessions());
   reply.set_rules(rules().number());
   reply.set_restoring(is_restoring());
+  reply.set_snapshot_ms(restore_.snapshot_time());
+  reply.set_open_actions(actions_.size());
+  reply.set_action_steps(actions_.steps() + action_log_.entries());
   runner_.add_status(reply);
 }
 

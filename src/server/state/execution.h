@@ -61,6 +61,7 @@ class Execution : public site::Application, public step::OrderState {
   bool holds_back(BytesView item) const;
   void add_status(wire::StatusReply& reply) const;
 
+  const crypto::KeyDirectory* keys() const { return keys_.get(); }  // It may be null.
   const Sessions& sessions() const { return sessions_; }
   const AgreedClock& clock() const { return clock_; }
   const ServiceRunner& service() const { return runner_; }
@@ -73,17 +74,22 @@ class Execution : public site::Application, public step::OrderState {
   void make_replies(bool wanted) { makes_replies_ = wanted; }
   // These return what was executed and answered since the last call.
   std::vector<step::Executed> take_executed() { return std::exchange(done_, {}); }
+  // The result of a reply with an empty `claim_signature` has a claim, which its sender must sign.
   std::vector<wire::Reply> take_replies() { return std::exchange(replies_, {}); }
 
  private:
   void execute_update(BytesView item);
   Bytes apply(const Sessions::Decision& decision);
   Bytes apply_in_window(const Sessions::Decision& decision);
-  Bytes serve(const wire::Update& update, BytesView signed_part);
+  Bytes serve(const Sessions::Decision& decision);
+  bool asks_for_claim(const wire::Update& update) const;
   void pass_over();
   UpdateKind kind_of(const wire::Update& update) const;
-  bool is_from_operator(const wire::Update& update) const;
-  Bytes restore(const wire::Update& update);
+  Bytes restore(const Sessions::Decision& decision);
+  Bytes take_action_step(const Sessions::Decision& decision);
+  Bytes execute_action(const OpenActions::Decided& decided, const Bytes& sender);
+  void log_command(const Sessions::Decision& decision, BytesView words);
+  void log(wire::LogEntry entry);
   Bytes reconfigure(const wire::Update& update);
   Bytes raise(const wire::Update& update);
 
@@ -94,6 +100,8 @@ class Execution : public site::Application, public step::OrderState {
   AgreedClock clock_;
   OrderTrace admin_log_;
   Restore restore_;
+  OpenActions actions_;
+  ActionLog action_log_;
   ServiceRunner runner_;
   StatePages pages_;
   bool is_marked_ = false;  // The current batch has a step of a change.

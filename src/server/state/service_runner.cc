@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "common/probe.h"
+#include "wire/claimed_result.h"
 #include "wire/limits.h"
 #include "wire/pack.h"
 
@@ -40,6 +41,7 @@ ServiceRunner::ServiceRunner(StateMachine& service, const PageSet& pages,
     names.emplace(keys->clients[i], keys->client_name(i));
   }
   built_in_.name_clients(names);
+  built_in_.set_roles(roles_in(*keys));
 }
 
 Bytes ServiceRunner::execute(const wire::Update& update, BytesView signed_part, bool is_operator) {
@@ -56,22 +58,41 @@ Bytes ServiceRunner::execute(const wire::Update& update, BytesView signed_part, 
   });
 }
 
-Bytes ServiceRunner::serve(const Author& author, BytesView payload) {
-  const bool is_reader = keys_ != nullptr && keys_->is_reader(author.client);
-  Bytes result = is_reader ? serve_reader(author, payload) : service_.apply_from(author, payload);
+Bytes ServiceRunner::execute_with_claim(const wire::Update& update, BytesView signed_part) {
+  const Bytes result = serve({update.client(), signed_part}, update.payload(), /*only_reads=*/true);
+  const Bytes claim = update.nonce().size() <= limits::kMaxNonceBytes
+                          ? built_in_.claim_of(update.nonce(), update.payload(), result)
+                          : Bytes();
+  return wire::ClaimedResult{claim, result}.encode();
+}
+
+bool ServiceRunner::needs_approval(BytesView client) const {
+  return keys_ != nullptr && keys_->needs_approval(client) &&
+         progress_.rules().has(Feature::kApprovals);
+}
+
+Bytes ServiceRunner::serve(const Author& author, BytesView payload, bool only_reads) {
+  Bytes result = apply(author, payload, only_reads);
   STEWARD_CHECK(result.size() <= limits::kMaxResultBytes);
   progress_.count_update();
   if (pages_.forest()->has_written()) pages_.forest()->compact();  // A batch may write gigabytes.
   if (const auto command = service_.take_order(); command && author.is_operator) {
     admin_log_.add(progress_.position(), author.client, *command, progress_.rules());
+    words_ += (words_.empty() ? "" : "; ") + *command;
   }
   return result;
 }
 
-Bytes ServiceRunner::serve_reader(const Author& author, BytesView payload) {
-  probe<"update of a read-only client executed">();
-  STEWARD_CHECK(serves_readers());
-  return for_readers_->apply_read_only(author, payload);
+// A service that cannot tell reads from writes hears nothing from an auditor.
+Bytes ServiceRunner::apply(const Author& author, BytesView payload, bool only_reads) {
+  if (!author.is_operator && is_shut_out(author.client)) return {};
+  if (keys_ != nullptr && keys_->is_reader(author.client)) {
+    probe<"update of a read-only client executed">();
+    STEWARD_CHECK(serves_readers());
+  } else if (!only_reads && (keys_ == nullptr || !keys_->is_auditor(author.client))) {
+    return service_.apply_from(author, payload);
+  }
+  return serves_readers() ? for_readers_->apply_read_only(author, payload) : Bytes();
 }
 
 void ServiceRunner::finish_batch() {
@@ -81,6 +102,7 @@ void ServiceRunner::finish_batch() {
 }
 
 Bytes ServiceRunner::read(BytesView client, BytesView payload, bool is_batch) const {
+  if (is_shut_out(client)) return {};
   const auto reading_ahead = prefetcher_.before_query(payload, is_batch);
   const auto read_one = [&](BytesView request) { return service_.query_from(client, request); };
   return is_batch ? run_client_batch(payload, service_, read_one) : read_one(payload);

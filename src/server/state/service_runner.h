@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "common/bytes.h"
 #include "common/time.h"
@@ -27,11 +28,21 @@ class ServiceRunner {
   void begin_batch() { built_in_.begin_batch(); }
   // It returns the result of the update, and counts each of its requests as one update.
   Bytes execute(const wire::Update& update, BytesView signed_part, bool is_operator);
+  // It executes a read, and returns a wire::ClaimedResult.
+  Bytes execute_with_claim(const wire::Update& update, BytesView signed_part);
+  // What operators have changed since the last call, in a few words.
+  Bytes take_words() { return std::exchange(words_, {}); }
   void advance_time(TimeStep step) { built_in_.advance_time(step); }
   void finish_batch();
 
   // `client` is the reader's public key. `is_batch` says that the payload is a client-side batch.
   Bytes read(BytesView client, BytesView payload, bool is_batch = false) const;
+
+  // Whether this key is one of several operators that are required.
+  bool needs_approval(BytesView client) const;
+  bool may_read_everything(BytesView client) const {
+    return !is_shut_out(client) && built_in_.may_read_everything(client);
+  }
 
   Prefetcher& prefetcher() { return prefetcher_; }
 
@@ -48,8 +59,12 @@ class ServiceRunner {
   void add_status(wire::StatusReply& reply) const;
 
  private:
-  Bytes serve(const Author& author, BytesView payload);
-  Bytes serve_reader(const Author& author, BytesView payload);
+  // A user's service has no rules that could grant such an operator any right.
+  bool is_shut_out(BytesView client) const {
+    return !built_in_.is_store() && needs_approval(client);
+  }
+  Bytes serve(const Author& author, BytesView payload, bool only_reads = false);
+  Bytes apply(const Author& author, BytesView payload, bool only_reads);
 
   StateMachine& service_;
   BuiltInService& built_in_;
@@ -59,6 +74,7 @@ class ServiceRunner {
   const crypto::KeyDirectory* const keys_;
   ExecutionProgress& progress_;
   OrderTrace& admin_log_;
+  Bytes words_;
 };
 
 }  // namespace steward::state

@@ -27,8 +27,7 @@ class ConversionTest : public ::testing::Test {
     std::unique_ptr<StateMachine> service;
     if (keeps_graph) {
       service = std::make_unique<audit::AuditedService>(
-          std::make_unique<kv::KvStore>(kv::HashKey{}),
-          audit::AuditOptions{{Bytes(KvState::kOperator)}, 1000, 1 << 30, epoch_});
+          std::make_unique<kv::KvStore>(kv::HashKey{}), audit::AuditOptions{1000, 1 << 30, epoch_});
     } else {
       service = std::make_unique<audit::StoreWithoutGraph>(kv::HashKey{});
     }

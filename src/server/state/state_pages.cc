@@ -31,6 +31,7 @@ void StatePages::flush() {
   pages_.apply(service_.collect(), kServicePages);
   pages_.apply(admin_log_.collect(), kOrdersPage);
   pages_.apply(restore_.collect(), kRestorePage);
+  pages_.apply(actions_.collect(), kActionPages);
   PageKey key = kRecordsPages;
   for (Records* one : all_records()) {
     const records::Pin pin = one->size() == 0 ? nullptr : pages_.forest()->pin(one->tree().write());
@@ -59,6 +60,7 @@ bool StatePages::load(const Pages* before) {
   if (restore == Restore::Loaded::kMalformed || !load_records()) return false;
   if (restore == Restore::Loaded::kReplaced) before = nullptr;
   if (!admin_log_.load(pages_.range(kOrdersPage, kServicePages))) return false;
+  if (!actions_.load(pages_.range(kActionPages, kLogPages)) || !action_log_.load()) return false;
   // The service is still in its first state, whose pages it may not be able to load. The start of
   // a graph changes that state without an update.
   const bool may_be_converted = progress_.rules().has(Feature::kChangeableAccountability) &&
@@ -150,7 +152,10 @@ void StatePages::install(Sequence sequence) {
   if (backlog_.bytes() > 0) backlog_.flush(pages_);
   step::require_loaded(load(is_converted ? nullptr : &before));
   if (is_converted) restore_.abandon();  // Its snapshot has the other form.
-  if (sequence == 0) progress_.begin_epoch();
+  if (sequence == 0) {
+    progress_.begin_epoch();
+    actions_.begin_epoch();
+  }
   STEWARD_CHECK(progress_.executed() == sequence);
 }
 

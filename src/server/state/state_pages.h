@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/state/actions/action_log.h"
+#include "server/state/actions/open_actions.h"
 #include "server/state/agreed_clock.h"
 #include "server/state/backlog_records.h"
 #include "server/state/backup/restore.h"
@@ -33,7 +35,8 @@ class StatePages {
  public:
   // All references outlive this object.
   StatePages(PageSet& pages, StateMachine& service, ExecutionProgress& progress, Sessions& sessions,
-             AgreedClock& clock, OrderTrace& admin_log, Restore& restore)
+             AgreedClock& clock, OrderTrace& admin_log, Restore& restore, OpenActions& actions,
+             ActionLog& action_log)
       : pages_(pages),
         service_(service),
         progress_(progress),
@@ -41,6 +44,8 @@ class StatePages {
         clock_(clock),
         admin_log_(admin_log),
         restore_(restore),
+        actions_(actions),
+        action_log_(action_log),
         backlog_(pages.forest()) {}
 
   // It sets the cluster version in all parts, which may change how they store their state.
@@ -115,6 +120,8 @@ class StatePages {
   AgreedClock& clock_;
   OrderTrace& admin_log_;
   Restore& restore_;
+  OpenActions& actions_;
+  ActionLog& action_log_;
   BacklogRecords backlog_;
   std::optional<std::pair<Sequence, crypto::Digest>> digest_;  // This was computed last.
   std::optional<std::pair<Sequence, Pages>> checkpoint_;

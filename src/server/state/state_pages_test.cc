@@ -29,7 +29,10 @@ struct PagedNotebook {
   AgreedClock clock;
   OrderTrace admin_log;
   Restore restore{service, set, 1};
-  StatePages pages{set, service, progress, sessions, clock, admin_log, restore};
+  OpenActions actions{nullptr};
+  ActionLog action_log{set};
+  StatePages pages{set,       service, progress, sessions,  clock,
+                   admin_log, restore, actions,  action_log};
 };
 
 TEST(StatePagesTest, ADigestIsKnownUntilTheNextBatch) {

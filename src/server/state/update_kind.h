@@ -7,7 +7,7 @@
 
 namespace steward::state {
 
-enum class UpdateKind { kForService, kRestoreStep, kChangeStep, kRaise };
+enum class UpdateKind { kForService, kRestoreStep, kChangeStep, kActionStep, kRaise };
 
 // A server's report that names a later cluster version is a raise, and no reading of its clock.
 inline bool is_raise_by_server(const wire::Update& update, const crypto::KeyDirectory& keys,
@@ -35,10 +35,12 @@ inline bool is_renewal_step(const wire::Update& update, const crypto::KeyDirecto
 inline UpdateKind kind_of(const wire::Update& update, const crypto::KeyDirectory& keys,
                           Rules rules) {
   if (is_raise_by_server(update, keys, rules)) return UpdateKind::kRaise;
-  if (!keys.is_operator(update.client())) return UpdateKind::kForService;
+  if (!keys.may_inspect(update.client())) return UpdateKind::kForService;
+  if (update.approves() && rules.has(Feature::kApprovals)) return UpdateKind::kActionStep;
   if (update.restores() && !wire::raises_rules(update) && rules.has(Feature::kRestore)) {
     return UpdateKind::kRestoreStep;
   }
+  if (!keys.is_operator(update.client())) return UpdateKind::kForService;
   if (update.reconfigures() && rules.has(Feature::kReconfiguration)) return UpdateKind::kChangeStep;
   return wire::raises_rules(update) ? UpdateKind::kRaise : UpdateKind::kForService;
 }

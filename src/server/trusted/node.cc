@@ -79,6 +79,7 @@ class Node final : public replica::Server {
   replica::Upgrade upgrade_;
   replica::EpochExchange exchange_;
   replica::Quarantine quarantine_;
+  ordering::GoneStatements gone_{epoch_, box_};
   OrderTable table_;
   ExecutorReports reports_;
   NodeSnapshots snapshots_;
@@ -267,7 +268,7 @@ void Node::on_client_message(step::ConnectionId connection, const verify::Client
       },
       [&](const verify::FoundingAsked& in) { quarantine_.on_request(connection, in); },
       [&](const verify::DeclaredGone& in) {
-        ordering::declare_gone(in, epoch_, ordering_, box_);
+        gone_.take(in, ordering_);
         box_.tell_status(connection, in.request.id(), status());
       }};
   std::visit(take, message);

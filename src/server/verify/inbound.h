@@ -28,7 +28,7 @@ struct CheckedUpdate {
   std::uint64_t timestamp = 0;
   Bytes encoded;  // the SignedUpdate, as it travels and is ordered
   Bytes origin = {};
-  bool restores = false;       // It is an operator's step of a restore.
+  bool restores = false;       // It is an operator's or auditor's step of a restore.
   bool reports_clock = false;  // `client` is the key of a server.
   bool renews = false;         // It is a server's step in a key renewal.
 };

@@ -483,11 +483,15 @@ Result<wire::Verified<ClientInbound>> Verifier::from_client(BytesView client, By
   return verified(std::move(*command));
 }
 
-// Only operators may send these.
+// Only operators may send these, but auditors take snapshots too.
 Result<ClientInbound> Verifier::take_command(BytesView client, wire::ClientMessage& message,
                                              Work& work) const {
   if (message.has_snapshot_request()) {
-    if (!keys_->is_operator(client)) return bad_input("a snapshot for somebody who is no operator");
+    const Bytes& taker = message.snapshot_request().consents_to();
+    if (taker.empty() ? !keys_->may_inspect(client)
+                      : !keys_->is_operator(client) || !keys_->is_operator(taker)) {
+      return bad_input("a snapshot for somebody who is no operator");
+    }
     message.mutable_snapshot_request()->set_client(Bytes(client));
     return ClientInbound(message.snapshot_request());
   }

@@ -41,7 +41,8 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work, Sour
   if (wire::raises_rules(*update) && is_operator && !is_sound_raise(*update, *keys_)) {
     return bad_input("an order of rules that are not known here");
   }
-  const bool has_rights = is_from_server || is_operator;
+  const bool may_inspect = keys_->may_inspect(update->client());
+  const bool has_rights = is_from_server || may_inspect;
   if (source == Source::kProposalOfPbftSite && !has_rights) {
     probe<"client's signature is left to the leader site">();
   } else if (Status holds = check_client_signature(*outer, update->client(), source, work);
@@ -57,7 +58,7 @@ Result<CheckedUpdate> Verifier::check_update(BytesView encoded, Work& work, Sour
                        update->timestamp(),
                        known.SerializeAsString(),
                        update->origin().substr(0, wire::kOriginBytes + 1),
-                       update->restores() && is_operator,
+                       update->restores() && may_inspect,
                        is_from_server && !renews,
                        renews};
 }

@@ -160,8 +160,8 @@ void AuditedService::predict_reads(BytesView payload, const Visit& visit) {
 
 void AuditedService::execute(const Author& author, const Request& request, Response& response) {
   const kv::ParsedRequest parsed(request.service());
-  ExecutionTrace trace(live_, store().permitted_footprint(store(), author.client, parsed),
-                       *account_, LastWriters::kMostOfMembers);
+  ExecutionTrace trace(live_, store().permitted_footprint(store(), author, parsed), *account_,
+                       LastWriters::kMostOfMembers);
   const Touched& touched = trace.touched();
   const std::vector<Node> told_of = trace.writers_told_of();
   response.set_service(store().execute(author, parsed, kv::Access::kReadWrite));
@@ -219,7 +219,7 @@ void AuditedService::remove_expired() {
 void AuditedService::execute_read_only(const Author& author, const Request& request,
                                        Response& response) {
   const kv::ParsedRequest parsed(request.service());
-  name_writers(store().permitted_footprint(store(), author.client, parsed), live_, response);
+  name_writers(store().permitted_footprint(store(), author, parsed), live_, response);
   response.set_service(store().execute(author, parsed, kv::Access::kReadOnly));
   took_long_ = store().took_long();
 }
@@ -282,10 +282,10 @@ std::optional<Bytes> AuditedService::take_order() {
 }
 
 void AuditedService::follow(const Author& author, const Order& order, Response& response) {
-  if (!is_operator(author.client)) {
+  if (!author.is_operator) {
     return set_error(response, "NOPERM", "only operators give orders about the graph");
   }
-  if (forbids(author.client, order.has_adopt(), response)) return;
+  if (!store().is_approved(author) && forbids(author.client, order.has_adopt(), response)) return;
   order_ = in_words(order, rules_);
   if (Status status = follow(order); !status) {
     *order_ += " (refused)";
@@ -361,7 +361,7 @@ Bytes AuditedService::query_from(BytesView client, BytesView payload) const {
   if (request.has_order()) {
     set_error(response, "ERR", "an order has to be ordered");
   } else if (request.has_question()) {
-    if (is_operator(client)) history_->advance(*account_, kStepsAQuestion);
+    if (store().may_inspect(client)) history_->advance(*account_, kStepsAQuestion);
     ask(client, request.question(), response);
     if (request.question().overview() && response.has_answer()) {
       for (Regenerated& made : history_->reports()) {
@@ -378,10 +378,12 @@ Bytes AuditedService::query_from(BytesView client, BytesView payload) const {
 
 // Answers can take as long as a thousand reads.
 void AuditedService::ask(BytesView client, const Question& question, Response& response) const {
-  if (!is_operator(client)) {
+  if (!store().may_inspect(client)) {
     return set_error(response, "NOPERM", "only operators ask about the graph");
   }
-  if (forbids(client, false, response)) return;
+  // An overview shows no data, and operators without any right need it to propose an adoption.
+  const bool is_harmless = question.overview() && store().is_joint_operator(client);
+  if (!is_harmless && forbids(client, false, response)) return;
   if (question.overview()) {
     *response.mutable_answer()->mutable_overview() = overview(*account_, history_->base());
   } else {
@@ -392,7 +394,7 @@ void AuditedService::ask(BytesView client, const Question& question, Response& r
 void AuditedService::read(BytesView client, const Request& request, const State& state,
                           Response& response) const {
   const kv::ParsedRequest parsed(request.service());
-  name_writers(store().permitted_footprint(*state.service, client, parsed), state, response);
+  name_writers(store().permitted_footprint(*state.service, {client, {}}, parsed), state, response);
   response.set_service(store().query_keys_of(*state.service, client, parsed));
   took_long_ = store().took_long();
 }

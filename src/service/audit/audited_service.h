@@ -12,16 +12,15 @@
 
 #include <map>
 #include <memory>
-#include <set>
 
 #include "service/audit/history.h"
+#include "service/audit/outcome.h"
 #include "service/built_in.h"
 #include "steward/read_only.h"
 
 namespace steward::audit {
 
 struct AuditOptions {
-  std::set<Bytes> operators;                // their public keys
   std::uint64_t history = 1'000'000;        // updates that can be executed again
   std::uint64_t memory_bytes = 1ULL << 30;  // for these and the graph, half each
   std::uint32_t epoch = 0;                  // in which the service runs
@@ -69,10 +68,18 @@ class AuditedService final : public StateMachine, public ReadOnlyClients, public
 
   std::uint64_t signal(wire::Signal which) const override { return store().signal(which); }
   void name_clients(const ClientNames& names) override { store().name_clients(names); }
+  void set_roles(const ClientRoles& roles) override { store().set_roles(roles); }
   bool may_read_everything(BytesView client) const override {
     return store().may_read_everything(client);
   }
   std::uint64_t refusals() const override { return store().refusals(); }
+
+  Bytes error_in(BytesView payload, BytesView result) const override {
+    return first_error_in(payload, result);
+  }
+  Bytes claim_of(BytesView nonce, BytesView payload, BytesView result) const override {
+    return make_claim(nonce, store().time(), payload, result);
+  }
 
   std::optional<std::string> why_not_empty() const override;
   std::string settings() const override { return store().settings(); }
@@ -95,7 +102,6 @@ class AuditedService final : public StateMachine, public ReadOnlyClients, public
   Node base() const { return history_->base(); }
 
  private:
-  bool is_operator(BytesView client) const { return options_.operators.contains(Bytes(client)); }
   kv::KvStore& store() const { return *live_.service; }
   bool forbids(BytesView client, bool adopts, Response& response) const;
   Bytes run(const Author& author, BytesView payload, kv::Access access);

@@ -50,7 +50,7 @@ TEST_F(ForgettingTest, MemoryIsBoundedAndLabelsAreThoseOfAWholeGraph) {
       Request order;
       order.mutable_order()->mutable_mark()->set_kind(MARK_HONEST_BAD);
       order.mutable_order()->mutable_mark()->set_update(same.written().update());
-      (void)whole->apply_from({kOperator, ""}, order.SerializeAsString());
+      (void)whole->apply_from({kOperator, "", true}, order.SerializeAsString());
     }
   }
   EXPECT_GT(graph().horizon(), 5000U);

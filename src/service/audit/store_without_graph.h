@@ -5,6 +5,7 @@
 
 #include <cstdint>
 
+#include "service/audit/outcome.h"
 #include "service/store/kv_store.h"
 
 namespace steward::audit {
@@ -17,6 +18,13 @@ class StoreWithoutGraph final : public kv::KvStore {
   Bytes apply_read_only(const Author& author, BytesView payload) override;
   Bytes query_from(BytesView client, BytesView payload) const override;
   bool took_long() const override { return has_served_ && KvStore::took_long(); }
+
+  Bytes error_in(BytesView payload, BytesView result) const override {
+    return first_error_in(payload, result);
+  }
+  Bytes claim_of(BytesView nonce, BytesView payload, BytesView result) const override {
+    return make_claim(nonce, time(), payload, result);
+  }
 
   PageChanges collect() override;
   bool load(const std::map<PageKey, Bytes>& pages) override;

@@ -49,6 +49,7 @@ class Exchange {
   void act_as(const Login& login) { request_.set_login(login.SerializeAsString()); }
   // The commands are the process's own. No user's rule applies, and only agreed time expires keys.
   void act_as_process();
+  void use_agreed_time() { heeds_own_time_ = false; }  // Only that expires keys.
   // It holds the unanswered commands. The caller may set its options, but adds no command there.
   Request& request() { return request_; }
   const Request& request() const { return request_; }

@@ -12,6 +12,12 @@
 #include "service/store/parsed_request.h"
 
 namespace steward::kv {
+namespace {
+
+constexpr std::string_view kNoRightToMessages =
+    "NOPERM this operator's key has no rule, and so no right to messages";
+
+}  // namespace
 
 bool AdminCommands::update(const Request& request, StoreParts& parts) {
   STEWARD_CHECK(request.commands().empty());
@@ -67,7 +73,9 @@ void AdminCommands::set_work_factor(std::uint32_t factor, Keyspace& keys) {
 }
 
 void AdminCommands::allow_scripts(const Bytes& encoded, ScriptStore& scripts) {
-  if (!caller_.is_operator) return fail("NOPERM only operators decide about scripts");
+  if (!(encoded.empty() ? caller_.may_inspect : caller_.is_operator)) {
+    return fail("NOPERM only operators decide about scripts");
+  }
   ScriptOrder order;
   if (!order.ParseFromString(encoded)) return fail(kMalformedRequest);
   scripts.begin_pinning(caller_.version);
@@ -103,12 +111,17 @@ void AdminCommands::edit_rules(const Bytes& encoded, StoreParts& parts) {
 
 void AdminCommands::show_rules() {
   caller_.work = kMaxRequestWork;
-  const RuleSet shown = caller_.rules.shown_to(caller_.client, caller_.is_operator);
+  RuleSet shown = caller_.rules.shown_to(caller_.client, caller_.may_inspect);
+  if (caller_.lacks_rights) shown.mutable_own();  // An empty rule allows nothing.
   response_.set_rules(shown.SerializeAsString());
 }
 
 void AdminCommands::edit_history(const Bytes& encoded, StoreParts& parts) {
-  if (!caller_.is_operator) return fail("NOPERM only operators manage the history of keys");
+  if (!(encoded.empty() ? caller_.may_inspect : caller_.is_operator)) {
+    return fail("NOPERM only operators manage the history of keys");
+  }
+  if (!caller_.is_operator && caller_.has_spent_budget)
+    return response_.set_stop(STOP_BUDGET_SPENT);
   HistoryOrder order;
   if (!order.ParseFromString(encoded)) return fail(kMalformedRequest);
   Publisher publisher(parts.keys, *parts.broker);
@@ -130,6 +143,7 @@ void AdminCommands::update_messages(const Bytes& encoded, Broker& broker, UnixMs
   if (request.has_range()) return read_messages(encoded, broker);
   MessagesResponse answer;
   if (request.has_registration()) {
+    if (caller_.lacks_rights) return fail(kNoRightToMessages);
     *answer.mutable_registered() = broker.enroll(request.registration(), caller_, now);
   } else if (request.log_bytes() != 0) {
     if (!caller_.is_operator) return fail("NOPERM only operators set the size of the message log");
@@ -147,6 +161,7 @@ void AdminCommands::read_messages(const Bytes& encoded, const Broker& broker) {
   if (!request.ParseFromString(encoded) || !request.has_range()) {
     return fail(kMalformedRequest);
   }
+  if (caller_.lacks_rights) return fail(kNoRightToMessages);
   MessagesResponse answer;
   *answer.mutable_page() = broker.read(request.range(), caller_);
   response_.set_messages(answer.SerializeAsString());

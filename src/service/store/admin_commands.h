@@ -15,7 +15,9 @@ namespace steward::kv {
 class AdminCommands {
  public:
   struct Caller : Broker::Caller {
-    bool is_operator = false;
+    bool is_operator = false;       // It may change settings.
+    bool may_inspect = false;       // It may see them all.
+    bool lacks_rights = false;      // It has no rule, and so no right to data.
     bool has_spent_budget = false;  // of this batch
   };
 

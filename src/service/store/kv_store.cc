@@ -81,8 +81,12 @@ Bytes KvStore::execute(const Author& author, const ParsedRequest& parsed, Access
 }
 
 bool KvStore::run_admin_command(const Author& author, const Request& request, Response& response) {
-  const bool has_spent_budget = spent_by(author.client) >= kMaxBatchWork;
-  AdminCommands admin({as_caller(author.client), author.is_operator, has_spent_budget}, response);
+  AdminCommands::Caller caller{as_caller(author.client)};
+  caller.is_operator = author.is_operator;
+  caller.may_inspect = author.is_operator || may_inspect(author.client);
+  caller.lacks_rights = !author.is_operator && lacks_rights(author.client);
+  caller.has_spent_budget = spent_by(author.client) >= kMaxBatchWork;
+  AdminCommands admin(caller, response);
   if (!admin.update(request, parts_)) return false;
   order_ = admin.change();
   return true;
@@ -94,7 +98,7 @@ void KvStore::run_commands(const Author& author, const CheckedRequest& checked, 
   Refusals refusals(response, refusals_);
   std::optional<Publisher> publisher;
   Setting setting = setting_for(request, rules_);
-  setting.permit = trace_.permit = permit_for(author.client, request);
+  setting.permit = trace_.permit = permit_for(author, request);
   setting.work_factor = trace_.work_factor = keys().work_factor();
   setting.refusals = &refusals;
   if (keys().keeps_history()) setting.writer = writer_of(author, request);
@@ -163,15 +167,16 @@ Bytes KvStore::query_keys_of(const KvStore& data, BytesView client,
   if (const auto error = parsed.error(limits::kMaxUpdateBytes)) return only_error(*error);
   const Request& request = parsed.request();
   Response& response = parsed.new_response();
-  if (request.commands().empty() &&
-      AdminCommands({as_caller(client)}, response).query(request, parts_)) {
-    return response.SerializeAsString();
+  if (request.commands().empty()) {
+    AdminCommands::Caller caller{as_caller(client)};
+    caller.lacks_rights = lacks_rights(client);
+    if (AdminCommands(caller, response).query(request, parts_)) return response.SerializeAsString();
   }
   Refusals refusals(response, refusals_);
   Setting setting{.rules = data.rules_,
                   .client_time = request.client_time_ms(),
                   .own_time = own_time_of(data.keys(), request, data.rules_),
-                  .permit = permit_for(client, request),
+                  .permit = permit_for({client, {}}, request),
                   .refusals = &refusals,
                   .broker = parts_.broker ? &*parts_.broker : nullptr,
                   .work_factor = keys().work_factor()};
@@ -210,10 +215,10 @@ audit::Touched KvStore::footprint(const ParsedRequest& parsed, Rules rules) cons
   return hashed_footprint(keys(), parsed.checked(Rules::oldest()));
 }
 
-audit::Touched KvStore::permitted_footprint(const KvStore& data, BytesView client,
+audit::Touched KvStore::permitted_footprint(const KvStore& data, const Author& author,
                                             const ParsedRequest& parsed) const {
-  if (parts_.access.empty()) return data.footprint(parsed, rules_);
-  const auto rest = without_forbidden(parsed.checked(rules_), permit_for(client, parsed.request()));
+  if (parts_.access.empty() && !lacks_rights(author.client)) return data.footprint(parsed, rules_);
+  const auto rest = without_forbidden(parsed.checked(rules_), permit_for(author, parsed.request()));
   return rest ? data.footprint(ParsedRequest(*rest), rules_) : data.footprint(parsed, rules_);
 }
 
@@ -252,7 +257,18 @@ Broker::Caller KvStore::as_caller(BytesView client) const {
   return {name_of(client), parts_.access, cost_.work, refusals_, rules_};
 }
 
-Permit KvStore::permit_for(BytesView client, const Request& request) const {
+Permit KvStore::permit_of_key(BytesView client) const {
+  if (lacks_rights(client)) return {&AccessRule::default_instance(), nullptr};
+  return parts_.access.permit_of_key(name_of(client));
+}
+
+Permit KvStore::permit_for(const Author& author, const Request& request) const {
+  const BytesView client = author.client;
+  if (is_approved(author)) return {};
+  if (lacks_rights(client)) {
+    probe<"operator without a rule has no right to data">();
+    return permit_of_key(client);
+  }
   if (!rules_.has(Feature::kPermissions) || (parts_.access.empty() && request.login().empty()))
     return {};
   Login login;
@@ -387,6 +403,7 @@ void KvStore::continue_from(const KvStore& live) {
   for_each_part([](auto& part, const auto& old) { part.continue_from(old); }, parts_, live.parts_);
   added_deadlines_ = live.added_deadlines_;
   names_ = live.names_;
+  roles_ = live.roles_;
   refusals_ = live.refusals_;
   if (keys().keeps_history()) note_adoption_in_history(keys());
   if (rules_.has(Feature::kMessageLog)) {

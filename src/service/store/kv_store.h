@@ -73,6 +73,7 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
 
   std::uint64_t signal(wire::Signal which) const override;
   void name_clients(const ClientNames& names) override { names_ = names; }
+  void set_roles(const ClientRoles& roles) override { roles_ = roles; }
   bool may_read_everything(BytesView client) const override {
     return permit_of_key(client).may_read_everything(rules_);
   }
@@ -95,12 +96,18 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
   // that execute the history may have any.
   audit::Touched footprint(const ParsedRequest& parsed, Rules rules) const;
 
-  Permit permit_of_key(BytesView client) const {
-    return parts_.access.permit_of_key(name_of(client));
+  bool may_inspect(BytesView client) const { return roles_.inspectors.contains(client); }
+  bool is_joint_operator(BytesView client) const {
+    return roles_.joint_operators.contains(client) && rules_.has(Feature::kApprovals);
   }
+  // No rule limits what several operators have approved.
+  bool is_approved(const Author& author) const {
+    return author.is_operator && is_joint_operator(author.client);
+  }
+  Permit permit_of_key(BytesView client) const;
   // Only the live store has access rules, so these two apply its rules to the keys of `data`.
   Bytes query_keys_of(const KvStore& data, BytesView client, const ParsedRequest& parsed) const;
-  audit::Touched permitted_footprint(const KvStore& data, BytesView client,
+  audit::Touched permitted_footprint(const KvStore& data, const Author& author,
                                      const ParsedRequest& parsed) const;
 
   // These three describe the last update.
@@ -130,7 +137,11 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
   audit::Expired remove_expired_key(const Bytes& key, Publisher& publisher);
   Writer writer_of(const Author& author, const Request& request) const;
   BytesView name_of(BytesView client) const;
-  Permit permit_for(BytesView client, const Request& request) const;
+  // Such an operator has only the rights that a rule grants.
+  bool lacks_rights(BytesView client) const {
+    return is_joint_operator(client) && !parts_.access.clients().contains(name_of(client));
+  }
+  Permit permit_for(const Author& author, const Request& request) const;
   std::optional<UnixMs> next_sweep() const {
     return parts_.broker ? parts_.broker->next_sweep() : std::nullopt;
   }
@@ -140,6 +151,7 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
 
   StoreParts parts_;
   ClientNames names_;
+  ClientRoles roles_;
   mutable std::uint64_t refusals_ = 0;
   audit::Messages last_messages_;
   RequestTrace trace_;             // of the last update

@@ -105,7 +105,8 @@ class LieToClients final : public Strategy {
       wire::Reply& reply = *answer.mutable_reply();
       if (choice == 0) reply.set_sequence(reply.sequence() + 1);
       if (choice == 1) reply.set_outcome(wire::OUTCOME_SESSION_EXPIRED);
-      if (choice >= 2) reply.set_result("lie");
+      if (choice >= 2 && !reply.has_claim_signature()) reply.set_result("lie");
+      if (choice >= 2 && reply.has_claim_signature()) reply.set_claim_signature("lie");
     }
     if (answer.has_query_reply()) {
       wire::QueryReply& reply = *answer.mutable_query_reply();

@@ -11,6 +11,8 @@ constexpr std::uint64_t kSessions = 4;
 constexpr std::uint64_t kMostVersions = 4;  // of an update, with one timestamp
 constexpr std::uint64_t kFarthestAhead = 3;
 constexpr std::uint64_t kSessionOfSteps = kSessions + 1;
+constexpr std::uint64_t kSessionOfActions = kSessions + 2;
+constexpr std::uint64_t kSessionOfRestores = kSessions + 3;
 
 void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
   kv::Command& command = *request.add_commands();
@@ -79,7 +81,28 @@ void BadClient::interfere() {
   wire::Update update;
   update.set_reconfigures(true);
   update.set_payload(stolen_.draw_step(random_).SerializeAsString());
-  const Frame frame = frame_of({kSessionOfSteps, reached_[kSessionOfSteps] + 1}, std::move(update));
+  send_step(kSessionOfSteps, std::move(update));
+  if (!env_.checker.rules().has(Feature::kApprovals)) return;
+  wire::Update other;
+  const bool approves = random_.below(4) != 0;
+  other.set_approves(approves);
+  other.set_restores(!approves);
+  other.set_payload(approves ? stolen_.draw_action_step(random_).SerializeAsString()
+                             : StolenOperator::draw_restore_step(random_).SerializeAsString());
+  send_step(approves ? kSessionOfActions : kSessionOfRestores, std::move(other));
+}
+
+bool BadClient::is_without_effect(const wire::Reply& reply) {
+  const auto is_harmless = [&](auto result) {
+    return result.ParseFromString(reply.result()) && stolen_.hear(result);
+  };
+  if (reply.session() == kSessionOfSteps) return is_harmless(wire::ChangeResult());
+  if (reply.session() == kSessionOfActions) return is_harmless(wire::ActionResult());
+  return is_harmless(wire::RestoreProgress());
+}
+
+void BadClient::send_step(std::uint64_t session, wire::Update update) {
+  const Frame frame = frame_of({session, reached_[session] + 1}, std::move(update));
   const auto site = static_cast<SiteId>(random_.below(env_.config.sites.size()));
   for (ServerIndex server = 0; server < env_.config.sites[site].members(); ++server) {
     carry_({site, server}, frame);
@@ -122,13 +145,15 @@ void BadClient::receive(ServerId from, const wire::Reply& reply) {
   }
   std::uint64_t& reached = reached_[reply.session()];
   reached = std::max(reached, reply.timestamp());
-  if (reply.session() == kSessionOfSteps) {
-    wire::ChangeResult result;
-    if (result.ParseFromString(reply.result()) && stolen_.hear(result)) return;
+  if (reply.session() > kSessions) {
+    if (is_without_effect(reply)) return;
     return env_.checker.violation("epochs: one operator has done what needs several");
   }
   const auto value = value_in(reply.result(), env_.config.accountability.enabled);
   if (!value) return;
+  if (env_.checker.needed_approval(public_key(), reply.sequence())) {
+    return env_.checker.violation("approvals: one of several operators has written without a rule");
+  }
   const auto signed_by_it = payloads_.find(*value);
   if (signed_by_it == payloads_.end()) {
     return env_.checker.violation("exactly once: a bad client is told what it did not ask");

@@ -23,7 +23,7 @@ class BadClient {
 
   void start() { stopped_ = false; }
   void stop() { stopped_ = true; }  // what is under way goes on
-  // While its key is that of an operator, it also interferes with changes of the configuration.
+  // While its key is that of an operator, it also tries all that needs several operators.
   void set_operator(bool is_operator) { is_operator_ = is_operator; }
   void receive(ServerId from, const wire::Reply& reply);
 
@@ -39,6 +39,8 @@ class BadClient {
   Frame sign(const Place& place);
   Frame frame_of(const Place& place, wire::Update update) const;
   void interfere();
+  void send_step(std::uint64_t session, wire::Update update);
+  bool is_without_effect(const wire::Reply& reply);
 
   const std::shared_ptr<const crypto::Signer> key_;
   const Environment& env_;

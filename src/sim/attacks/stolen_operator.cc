@@ -1,6 +1,7 @@
 #include "sim/attacks/stolen_operator.h"
 
 #include "common/probe.h"
+#include "service/request/kv.pb.h"
 #include "wire/signing.h"
 
 namespace steward::sim {
@@ -45,6 +46,36 @@ wire::ChangeStep StolenOperator::finishing() const {
     absent.mutable_keys()->MergeFrom(site.executors());
   }
   return step;
+}
+
+wire::ActionStep StolenOperator::draw_action_step(Random& random) const {
+  const std::uint64_t kind = random.below(8);
+  wire::ActionStep step;
+  step.set_turn(actions_.turn() - (kind == 0 ? 1 : 0));
+  if (kind == 1) step.set_withdraws(true);
+  if (kind == 1) return step;
+  kv::Request request;
+  request.set_new_maxmemory(kind == 2 ? 2 : 1);
+  wire::Action action;
+  action.set_epoch_id(actions_.epoch_id());
+  action.set_serial(actions_.serial() + (kind == 3 ? 0 : 1));
+  action.set_payload(request.SerializeAsString());
+  wire::Approval& approval = *step.mutable_approve();
+  approval.set_action(action.SerializeAsString());
+  const auto statement = kind == 4 ? wire::change_statement : wire::action_statement;
+  approval.set_signature(key_.sign(statement(cluster_id_, approval.action())));
+  return step;
+}
+
+wire::RestoreStep StolenOperator::draw_restore_step(Random& random) {
+  wire::RestoreStep step;
+  random.below(2) == 0 ? step.set_cancels(true) : step.set_id(Bytes(32, 's'));
+  return step;
+}
+
+bool StolenOperator::hear(const wire::ActionResult& result) {
+  actions_ = result;
+  return !result.has_result();
 }
 
 bool StolenOperator::hear(const wire::ChangeResult& result) {

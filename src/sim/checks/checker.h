@@ -124,6 +124,9 @@ class Checker {
   Sequence agreed() const { return agreed_; }  // highest sequence that any server has executed
   Rules rules() const { return reference_->rules(); }  // after that sequence
   bool has_deadlines() const { return reference_->has_deadlines(); }
+  bool needed_approval(const Bytes& client, Sequence sequence) const {
+    return reference_->needed_approval(client, sequence);
+  }
   UnixMs agreed_time() const { return reference_->agreed_time(); }
   std::uint64_t clock_reports() const { return clock_reports_; }
   std::uint64_t updates_executed() const { return updates_; }

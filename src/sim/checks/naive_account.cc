@@ -98,6 +98,8 @@ Bytes NaiveAccount::run_in_store(const Author& author, BytesView payload) {
   }
   if (history_ != nullptr) history_->executed(author.client, payload, result);
   if (model_ == nullptr) return result;
+  // Only a bad client is an operator without a rule, and it checks that all its writes are refused.
+  if (store_->is_joint_operator(author.client) && !model_->has_rule(author.client)) return result;
   model_->executed(author.client, payload, result, store_->time(), store_->rules());
   model_->log_ends_at(store_->signal(wire::Signal::kMessages));
   return result;

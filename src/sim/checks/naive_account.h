@@ -30,6 +30,8 @@ class NaiveAccount final : public StateMachine, public BuiltInService {
   void use_records(const Records& empty) override { store_->use_records(records_.emplace(empty)); }
   std::uint64_t unmoved_bytes() const override { return store_->unmoved_bytes(); }
   void move_to_records(std::uint64_t bytes) override { store_->move_to_records(bytes); }
+  void name_clients(const ClientNames& names) override { store_->name_clients(names); }
+  void set_roles(const ClientRoles& roles) override { store_->set_roles(roles); }
   void begin_batch() override { store_->begin_batch(); }
   bool took_long() const override { return !was_refused_ && store_->took_long(); }
   void advance_time(TimeStep step) override;

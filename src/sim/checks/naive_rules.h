@@ -27,6 +27,7 @@ class NaiveRules {
  public:
   void follow(const kv::RulesOrder& order);  // Each edit begins with "reset", or removes a rule.
   void drop_users() { users_.clear(); }
+  bool has_key(const Bytes& name) const { return clients_.contains(name); }
   bool limits_key(const Bytes& name) const;
   bool empty() const { return clients_.empty() && users_.empty(); }
 

@@ -59,6 +59,9 @@ class NaiveStore {
                 Rules version);
   void expired(const Bytes& key, UnixMs now);
   void log_ends_at(std::uint64_t position) { log_end_ = position; }
+  bool has_rule(BytesView client) const {
+    return versions_.back().has_key(asker_of(client, {}).client);
+  }
   kv::Request permitted_part(BytesView client, const kv::Request& request) const;
 
   void restored(bool takes_snapshots_rules, Rules version);  // The snapshot has no rules.

@@ -14,6 +14,7 @@
 #include "wire/pack.h"
 #include "wire/restore.pb.h"
 #include "wire/sessions.h"
+#include "wire/signing.h"
 #include "wire/write_window.h"
 
 namespace steward::sim {
@@ -74,6 +75,7 @@ Reference::Reference(std::shared_ptr<const crypto::KeyDirectory> keys,
                      const state::ClientTable::Limits& limits)
     : keys_(std::move(keys)), service_(std::move(service)), limits_(limits) {
   set_rules(Rules(keys_->rules));
+  name_clients();
 }
 
 void Reference::set_rules(Rules rules) {
@@ -90,7 +92,10 @@ void Reference::begin_epoch(std::shared_ptr<const crypto::KeyDirectory> keys) {
   pending_.clear();
   supported_.clear();
   turns_.clear();
-  if (history_ != nullptr) name_clients();
+  action_serial_ = 0;
+  approved_.clear();
+  action_turns_.clear();
+  name_clients();
 }
 
 void Reference::set_accountability(bool is_kept, std::uint32_t epoch) {
@@ -106,14 +111,14 @@ void Reference::name_clients() {
   for (std::size_t i = 0; i < keys_->clients.size(); ++i) {
     names.emplace(keys_->clients[i], keys_->client_name(i));
   }
-  dynamic_cast<NaiveAccount&>(*service_).store().name_clients(names);
+  built_in_of(*service_).name_clients(names);
+  built_in_of(*service_).set_roles(steward::roles_in(*keys_));
   if (history_ != nullptr) history_->name_clients(names);
 }
 
 // Only the clients of the first epoch get rules.
 void Reference::compare_with(NaiveStore& model) {
   model_ = &model;
-  name_clients();
   dynamic_cast<NaiveAccount&>(*service_).compare_with(model);
 }
 
@@ -282,6 +287,7 @@ void Reference::restore(bool takes_snapshots_rules) {
   }
   const std::unique_ptr<StateMachine> replaced = std::exchange(service_, std::move(fresh));
   set_rules(std::exchange(rules_, Rules::oldest()));
+  name_clients();
   for (const wire::Update& old : restored_) {
     service_->apply_from({old.client(), old.SerializeAsString()}, old.payload());
   }
@@ -337,6 +343,34 @@ void Reference::take_change_step(const wire::Update& update) {
   pending_ = change.has_next() ? step.propose().change() : Bytes();
 }
 
+bool Reference::needs_approval(const Bytes& client) const {
+  return keys_->operators_needed > 1 && keys_->is_operator(client) &&
+         rules_.has(Feature::kApprovals);
+}
+
+std::optional<Bytes> Reference::take_action_step(const wire::Update& update) {
+  const Bytes& sender = update.client();
+  wire::ActionStep step;
+  if (!step.ParseFromString(update.payload()) || step.turn() != action_turns_[sender])
+    return std::nullopt;
+  const Bytes& encoded = step.approve().action();
+  wire::Action action;
+  const bool is_next = action.ParseFromString(encoded) && action.epoch_id() == epoch_id_ &&
+                       action.serial() == action_serial_ + 1;
+  const Bytes statement = wire::action_statement(keys_->cluster_id().view(), encoded);
+  const bool approves =
+      is_next && keys_->signatures->verify(sender, statement, step.approve().signature());
+  if (!approves && !step.withdraws()) return std::nullopt;
+  ++action_turns_[sender];
+  approved_[sender] = encoded;
+  const auto same =
+      std::ranges::count_if(approved_, [&](const auto& one) { return one.second == encoded; });
+  if (!approves || std::cmp_less(same, keys_->operators_needed)) return std::nullopt;
+  approved_.clear();
+  ++action_serial_;
+  return service_->apply_from({sender, encoded, true}, action.payload());
+}
+
 void Reference::raise(Rules rules) {
   is_new_ = false;
   if (!rules_.has(Feature::kRestoreIntoEmptyStore)) restore_id_.clear();
@@ -355,6 +389,8 @@ std::optional<Bytes> Reference::execute(Sequence sequence, const wire::Update& u
   forget_acknowledged(update);
   const bool is_passed_over = misses_service(update);
   record(sequence, update);
+  if (needs_approval(update.client())) joint_since_.try_emplace(update.client(), sequence);
+  if (update.approves() && keys_->is_operator(update.client())) return take_action_step(update);
   if (update.restores() && keys_->is_operator(update.client())) {
     take_restore_step(update);
     return std::nullopt;
@@ -378,8 +414,8 @@ std::optional<Bytes> Reference::execute_other(const wire::Update& update, BytesV
   // In old logs an operator raises the version. No simulated one asks for a later version.
   if (wire::raises_rules(update) && keys_->is_operator(update.client())) return std::nullopt;
   if (!update.packed() || !rules_.has(Feature::kPacks)) {
-    return service_->apply_from({update.client(), encoded, keys_->is_operator(update.client())},
-                                update.payload());
+    const bool acts_alone = keys_->is_operator(update.client()) && !needs_approval(update.client());
+    return service_->apply_from({update.client(), encoded, acts_alone}, update.payload());
   }
   Bytes results;
   std::uint32_t number = 0;

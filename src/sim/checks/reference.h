@@ -39,7 +39,8 @@ class Reference {
   void begin_batch();
   void end_batch();
   // The result, or nullopt for an update that is repeated, out of order, of an expired session, is
-  // a barrier, is refused, or is a step of a restore or of a change of the configuration.
+  // a barrier, is refused, or is a step of a restore or of a change of the configuration. The step
+  // that decides an action has the result of that action.
   // Simulated read-only clients only try to write, so their updates have no effect and an empty
   // result.
   std::optional<Bytes> execute(Sequence sequence, const wire::Update& update, BytesView encoded,
@@ -58,6 +59,10 @@ class Reference {
   }
 
   Rules rules() const { return rules_; }
+  // Whether this key was one of several required operators before that batch.
+  bool needed_approval(const Bytes& client, Sequence sequence) const {
+    return joint_since_.contains(client) && joint_since_.at(client) < sequence;
+  }
 
  private:
   struct Session {
@@ -89,6 +94,8 @@ class Reference {
   void restore(bool takes_snapshots_rules);
   void take_change_step(const wire::Update& update);
   bool has_enough_operators(const Bytes& sender, const wire::ChangeStep& step, bool withdraws);
+  bool needs_approval(const Bytes& client) const;
+  std::optional<Bytes> take_action_step(const wire::Update& update);
   void raise(Rules rules);
   void set_rules(Rules rules);
 
@@ -118,6 +125,10 @@ class Reference {
   Bytes pending_;                         // the encoded change, or empty
   std::map<Bytes, Bytes> supported_;      // the change that each operator has signed last
   std::map<Bytes, std::uint64_t> turns_;  // by operator
+  std::uint64_t action_serial_ = 0;
+  std::map<Bytes, Bytes> approved_;  // the action that each operator has signed last
+  std::map<Bytes, std::uint64_t> action_turns_;
+  std::map<Bytes, Sequence> joint_since_;
 };
 
 }  // namespace steward::sim

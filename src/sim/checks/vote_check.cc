@@ -47,7 +47,8 @@ void VoteCheck::open(const replica::Server::Options& options, const Disk::Image&
                .is_admitted = is_admitted(store),
                .is_confirmed = confirmed_ == run || is_listed(founding_in(store).tickets()) ||
                                std::ranges::any_of(chain.epochs(), lists_it),
-               .has_bounds = own_life_in(store).value_or(wire::OwnLife()).bounded()};
+               .has_bounds = own_life_in(store).value_or(wire::OwnLife()).bounded(),
+               .operators_needed = chain.current().keys->operators_needed};
 }
 
 void VoteCheck::before_step(const replica::Input& input) {
@@ -55,7 +56,10 @@ void VoteCheck::before_step(const replica::Input& input) {
   if (const auto* client = std::get_if<replica::FromClient>(&input)) {
     const auto* gone = std::get_if<verify::DeclaredGone>(&*client->message);
     if (gone != nullptr && gone->request.has_server()) {
-      wait_->confirmers_or_gone.insert(gone->request.server());
+      std::set<Bytes>& signers = wait_->said_gone_by[gone->request.server()];
+      signers.insert(gone->client);
+      if (signers.size() >= wait_->operators_needed)
+        wait_->confirmers_or_gone.insert(gone->request.server());
     }
   }
   const auto* peer = std::get_if<replica::FromServer>(&input);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -41,6 +42,8 @@ class VoteCheck {
     bool is_admitted = false;
     bool is_confirmed = false;
     bool has_bounds = false;  // from an earlier run that was recovering
+    std::uint32_t operators_needed = 1;
+    std::map<ServerIndex, std::set<Bytes>> said_gone_by = {};
     std::set<ServerIndex> confirmers = {};
     std::set<ServerIndex> witnesses = {};
     std::set<ServerIndex> confirmers_or_gone = {};

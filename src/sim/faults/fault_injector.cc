@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -151,7 +152,6 @@ void FaultInjector::apply(const Upgrade& /*fault*/) {
 }
 
 void FaultInjector::apply(const DeclareGone& fault) {
-  const crypto::Signer& key = *env_.keys.clients.front();
   for (const epochs::Member& member : cluster_.chain().current().members()) {
     const ServerId id = member.id;
     Machine& each = cluster_.host(member.key);
@@ -166,11 +166,13 @@ void FaultInjector::apply(const DeclareGone& fault) {
     request.set_site(fault.site);
     if (fault.server) request.set_server(*fault.server);
     request.add_runs(wait.run());
-    const wire::Domain domain =
-        wire::domain_of(*cluster_.chain().epochs()[each.epoch()]->keys, env_.config.epoch);
-    request.set_signature(key.sign(wire::gone_statement(domain, request)));
-    each.receive_from_client(clients_.new_connection(), key.public_key(),
-                             std::make_shared<const Bytes>(message.SerializeAsString()));
+    const crypto::KeyDirectory& keys = *cluster_.chain().epochs()[each.epoch()]->keys;
+    const wire::Domain domain = wire::domain_of(keys, env_.config.epoch);
+    for (const auto& key : std::span(env_.keys.clients).first(keys.operators_needed)) {
+      request.set_signature(key->sign(wire::gone_statement(domain, request)));
+      each.receive_from_client(clients_.new_connection(), key->public_key(),
+                               std::make_shared<const Bytes>(message.SerializeAsString()));
+    }
   }
 }
 

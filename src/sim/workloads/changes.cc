@@ -154,8 +154,9 @@ DrawnChange start_or_stop_graph(const World& world, Random& random) {
 DrawnChange draw_other_change(const World& world, Random& random) {
   const bool has_bad_client = !world.client_pool().bad_clients().empty();
   // Each site has one operator, and two of them must be left when a site is lost.
-  // A cluster that requires two refuses restores.
-  if (world.config().sites.size() >= 3 && world.chain().current().keys->operators_needed == 1 &&
+  // Their keys are those of the users too, and only the store can grant them rights.
+  if (world.runs_store() && world.config().sites.size() >= 3 &&
+      world.chain().current().keys->operators_needed == 1 &&
       world.checker().rules().has(Feature::kOwnProposals) &&
       random.below(has_bad_client ? 2 : 8) == 0 && !world.client_pool().is_restoring()) {
     return require_two_operators(world);

@@ -19,6 +19,7 @@ client::Options client_options(SiteId site, const Environment& env, const Worklo
   client::Options options = client::options_for(env.config, site);
   options.client = env.keys.clients[site]->public_key();
   options.read_receipt = client::receipt_reader(env.config, site, env.keys.directory);
+  options.claim_signer = client::claim_checker(env.config, site, env.keys.directory);
   options.max_outstanding =
       users_of(site, env.config.sites.size(), workload) + kMostOperators + workload.other_requests;
   if (!workload.as_gateway) options.few_timeout = Duration(0);

@@ -204,7 +204,9 @@ kv::Request ConfinedWriter::draw_rule_change() {
   edit.set_of_client(random_.below(3) == 0);
   edit.set_name(edit.of_client() ? site_.env.keys.directory->client_name(site)
                                  : any_word(random_, {"alice", "bob"}));
-  edit.set_removes(random_.below(8) == 0);
+  // One of several required operators has no rights without its rule.
+  edit.set_removes(random_.below(8) == 0 &&
+                   !(edit.of_client() && site_.clients.may_need_approval()));
   if (!edit.removes()) draw_words(random_, edit);
   if (site_.env.checker.rules().has(Feature::kImportedRules) && random_.below(3) == 0) {
     draw_import(random_, order);

@@ -14,8 +14,6 @@
 namespace steward::sim {
 namespace {
 
-constexpr Duration kOperatorTick = 100ms;
-constexpr Duration kPatienceWithSite = 5s;
 constexpr Duration kMarkAgainAfter = 1s;
 constexpr std::uint64_t kTicksBetweenChanges = 10;  // on average
 
@@ -41,14 +39,12 @@ void raise_to_valid_limits(ClusterConfig& config) {
       std::max({timeouts.view_change, 2 * timeouts.status_interval, timeouts.idle_status_interval});
 }
 
-// An operator whom no site has answered in time waits longer, since the cluster may only be slow.
-Duration patience_after(std::uint32_t timeouts, SiteId sites) {
-  return timeouts < sites ? kPatienceWithSite : exemptions::kLongestPatienceWithSite;
-}
-
 }  // namespace
 
-Reconfigurer::Reconfigurer(World& world, Random random) : world_(world), random_(random) { tick(); }
+Reconfigurer::Reconfigurer(World& world, Random random)
+    : world_(world), operator_(world), approvers_(world), prover_(world), random_(random) {
+  tick();
+}
 
 void Reconfigurer::tick() {
   world_.after(kOperatorTick, [this] { tick(); });
@@ -61,6 +57,7 @@ void Reconfigurer::tick() {
   for (const auto& client : world_.client_pool().bad_clients()) {
     client->set_operator(world_.chain().current().keys->is_operator(client->public_key()));
   }
+  if (draws_ && !has_stopped_) draw_proof_or_action();
   const bool would_end_restore = world_.client_pool().is_restoring() &&
                                  !world_.checker().rules().has(Feature::kRestoreIntoEmptyStore);
   if (phase_ != Phase::kIdle || has_stopped_ || would_end_restore ||
@@ -78,17 +75,32 @@ void Reconfigurer::tick() {
   }
 }
 
+void Reconfigurer::draw_proof_or_action() {
+  if (!world_.runs_store() || !world_.checker().rules().has(Feature::kApprovals) ||
+      world_.client_pool().is_restoring()) {
+    return;
+  }
+  const std::uint64_t choice = random_.below(kTicksBetweenChanges);
+  if (choice == 0 && prover_.is_idle()) prover_.prove();
+  if (choice != 1 || !approvers_.is_idle() || world_.chain().current().keys->operators_needed == 1)
+    return;
+  kv::Request request;
+  kv::Command& command = *request.add_commands();
+  for (const char* word : {"INCR", "approved"}) command.add_args(word);
+  approvers_.propose(request.SerializeAsString(), [](const client::Completion& /*completion*/) {});
+}
+
 void Reconfigurer::readmit(SiteId site) {
   if (phase_ != Phase::kIdle) return;
   std::set<Bytes> absent;
   for (const epochs::Member& member : world_.chain().current().members()) {
     if (member.id.site == site) absent.insert(member.key);
   }
-  if (site_ == site) site_ = (site + 1) % static_cast<SiteId>(world_.config().sites.size());
+  if (operator_.site() == site) operator_.move_on();
   // A cluster that began with one site has no other clients.
-  SiteClients& own = world_.clients(site_);
+  SiteClients& own = world_.clients(operator_.site());
   const auto& sites = own.config().sites;
-  if (site_ == site && site + 1 < sites.size() && site + 1 != own.watch().site()) {
+  if (operator_.site() == site && site + 1 < sites.size() && site + 1 != own.watch().site()) {
     own.move_to({own.watch().chain(), sites[site + 1].name});
   }
   world_.client_pool().expect_end_of_restore();
@@ -100,46 +112,30 @@ void Reconfigurer::readmit(SiteId site) {
 }
 
 // A step whose session has expired is ordered again, and the page shows what became of the first.
-// The command needs the same answer from F+1 sites, so the answer of a lying site alone is ignored.
-void Reconfigurer::order(const wire::ChangeStep& step, Then then, std::uint32_t timeouts) {
+void Reconfigurer::order(const wire::ChangeStep& step, const Then& then) {
   phase_ = Phase::kOrdering;
-  const std::uint64_t attempt = ++attempt_;
-  const auto done = [this, step, then, attempt,
-                     sent = world_.now()](const client::Completion& completion) {
-    if (attempt != attempt_ || world_.corruption().deceives_clients(site_)) return;
-    if (world_.now() == sent) {  // The client has no room, and would refuse again at once.
-      return world_.after(kOperatorTick, [this, step, then, attempt] {
-        if (attempt == attempt_) order(step, then);
-      });
-    }
+  const auto send = [this, step](SiteId site, SiteClients::Completed completed) {
+    world_.clients(site).reconfigure(signed_at(site, step).SerializeAsString(),
+                                     std::move(completed));
+  };
+  operator_.ask(send, [this, step, then](const client::Completion& completion) {
     wire::ChangeResult result;
-    if (!completion.result || !result.ParseFromString(*completion.result)) return order(step, then);
-    ++attempt_;
+    if (!result.ParseFromString(*completion.result)) return order(step, then);
     for (const wire::OperatorTurn& one : result.page().turns()) turns_[one.key()] = one.turn();
     if (result.epoch_id() == drafted_from_->keys->epoch_id &&
         !Rules(result.rules()).is(drafted_under_)) {
       return give_up_after_raise(result);
     }
     then(result, completion.sequence);
-  };
-  world_.clients(site_).reconfigure(signed_here(step).SerializeAsString(), done);
-  const auto sites = static_cast<SiteId>(world_.config().sites.size());
-  if (sites == 1) return;
-  world_.after(patience_after(timeouts, sites),
-               [this, step, then = std::move(then), attempt, sites, timeouts] {
-                 if (attempt != attempt_) return;
-                 probe<"operator tries another site">();
-                 site_ = (site_ + 1) % sites;
-                 order(step, then, timeouts + 1);
-               });
+  });
 }
 
 // One of several operators can send only its own signature.
-wire::ChangeStep Reconfigurer::signed_here(wire::ChangeStep step) const {
+wire::ChangeStep Reconfigurer::signed_at(SiteId site, wire::ChangeStep step) const {
   if (!step.has_propose()) return step;
   const epochs::Chain& chain = world_.chain();
   const bool is_alone = chain.current().keys->operators_needed == 1;
-  const crypto::Signer& key = *world_.keys().clients[is_alone ? 0 : site_];
+  const crypto::Signer& key = *world_.keys().clients[is_alone ? 0 : site];
   *step.mutable_propose() = epochs::sign_change(chain, step.propose().change(), key);
   if (const auto turn = turns_.find(key.public_key()); turn != turns_.end()) {
     step.set_turn(turn->second);
@@ -156,7 +152,7 @@ void Reconfigurer::sign(const Bytes& change, std::uint64_t serial, Then then) {
     if (result.page().serial() >= serial || world_.chain().current().keys->operators_needed == 1) {
       return then(result, position);
     }
-    site_ = (site_ + 1) % static_cast<SiteId>(world_.config().sites.size());
+    operator_.move_on();
     sign(change, serial, then);
   });
 }
@@ -177,7 +173,12 @@ void Reconfigurer::begin(const Edit& edit, const std::set<Bytes>& absent) {
   const bool renews = drafted_from_->config.crypto.refresh_interval != Duration(0);
   const bool overlooks = overlooks_renewals_ || (draws_ && renews && random_.below(3) == 0);
   if (!overlooks) survey_shares();
-  if (auto proposal = make_proposal(absent)) propose(std::move(*proposal));
+  const auto proposal = make_proposal(absent);
+  if (!proposal) return;
+  if (proposal->next->keys->operators_needed <= drafted_from_->keys->operators_needed)
+    return propose(*proposal);
+  phase_ = Phase::kOrdering;
+  approvers_.grant_rights([this, proposal] { propose(*proposal); });
 }
 
 void Reconfigurer::survey_shares() {
@@ -267,7 +268,7 @@ void Reconfigurer::ask_members() {
   std::ranges::copy(epochs::absent_voters(chain, *proposal_), std::back_inserter(members));
   for (const epochs::Member& member : members) {
     world_.epoch_driver().ask_as_client(
-        site_, member.key, request,
+        operator_.site(), member.key, request,
         [this, key = member.key](auto reply) { hear(key, std::move(reply)); });
   }
 }

@@ -2,7 +2,8 @@
 // `steward cluster` does. It lists members as absent or withdraws a change when it has waited too
 // long, and it collects the tickets of absent voters that answer. Now and then it tries to finish a
 // change early, which the cluster has to refuse. It gives up a change that an upgrade has
-// overtaken. If a change needs several operators, it acts for those of all sites in turn.
+// overtaken. If a change needs several operators, it acts for those of all sites in turn. While it
+// draws changes, it also draws proofs and actions.
 #pragma once
 
 #include <deque>
@@ -16,6 +17,8 @@
 #include "protocol/epochs/draft.h"
 #include "protocol/epochs/progress.h"
 #include "sim/random.h"
+#include "sim/workloads/approvers.h"
+#include "sim/workloads/prover.h"
 
 namespace steward::sim {
 
@@ -27,8 +30,7 @@ class Reconfigurer {
   using NewKey = std::function<Bytes()>;
   using Edit = std::function<void(epochs::Draft&, const NewKey&)>;
 
-  // It orders its steps through the first site, and moves on to the next site whenever it gets no
-  // answer that it could believe. `world` outlives it.
+  // `world` outlives it.
   Reconfigurer(World& world, Random random);
 
   void change(Edit edit) { edits_.push_back(std::move(edit)); }
@@ -43,7 +45,10 @@ class Reconfigurer {
   void overlook_renewals(bool on) { overlooks_renewals_ = on; }
   void set_patience(Duration patience) { patience_ = patience; }
 
-  bool is_idle() const { return phase_ == Phase::kIdle && (edits_.empty() || has_stopped_); }
+  bool is_idle() const {
+    return phase_ == Phase::kIdle && (edits_.empty() || has_stopped_) && approvers_.is_idle() &&
+           prover_.is_idle();
+  }
   const epochs::Progress& progress() const { return progress_; }  // of the pending change
 
  private:
@@ -51,9 +56,10 @@ class Reconfigurer {
   using Then = std::function<void(const wire::ChangeResult& result, Sequence position)>;
 
   void tick();
-  void order(const wire::ChangeStep& step, Then then, std::uint32_t timeouts = 0);
+  void draw_proof_or_action();
+  void order(const wire::ChangeStep& step, const Then& then);
   void sign(const Bytes& change, std::uint64_t serial, Then then);
-  wire::ChangeStep signed_here(wire::ChangeStep step) const;
+  wire::ChangeStep signed_at(SiteId site, wire::ChangeStep step) const;
   void begin(const Edit& edit, const std::set<Bytes>& absent = {});
   bool gives_up() const { return has_stopped_ && !readmits_; }
   void survey_shares();
@@ -72,8 +78,9 @@ class Reconfigurer {
   bool go_on_without(const std::set<Bytes>& absent);
 
   World& world_;
-  SiteId site_ = 0;
-  std::uint64_t attempt_ = 0;  // Only the answer to the latest attempt to order a step counts.
+  RovingOperator operator_;
+  Approvers approvers_;
+  Prover prover_;
   Random random_;
   std::deque<Edit> edits_;
   bool draws_ = false;

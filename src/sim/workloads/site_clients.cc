@@ -27,10 +27,6 @@ void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
   for (const BytesView arg : args) command.add_args(arg.data(), arg.size());
 }
 
-SiteClients::Completed with_result(SiteClients::Done done) {
-  return [done = std::move(done)](const client::Completion& one) { done(one.result); };
-}
-
 }  // namespace
 
 SiteClients::SiteClients(SiteId site, const Environment& environment, const Workload& workload,
@@ -121,6 +117,7 @@ void SiteClients::change_servers() {
   const epochs::Epoch& now = watch_->chain().current();
   client::Options cluster = client::options_for(believed_config(), watch_->site());
   cluster.read_receipt = client::receipt_reader(believed_config(), watch_->site(), now.keys);
+  cluster.claim_signer = client::claim_checker(believed_config(), watch_->site(), now.keys);
   cluster.epoch_start = now.initial_state().position();
   cluster.epoch = now.number;
   for (client::Client& client : clients_) client.change_servers(cluster);
@@ -344,103 +341,6 @@ Bytes SiteClients::packed_read_payload(const User& user) {
   kv::Request request;
   add_command(request, {"GETANY", "c0", "c1", "c2"});
   return request.SerializeAsString();
-}
-
-void SiteClients::submit(Bytes payload, Done done, bool packed) {
-  order(std::move(payload), with_result(std::move(done)), packed);
-}
-
-void SiteClients::order(Bytes payload, Completed completed, bool packed) {
-  request({std::move(payload), packed, workload_.deadline}, std::move(completed));
-}
-
-void SiteClients::request(Request request, Completed completed) {
-  const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {request.payload, !request.reads_from, std::move(completed), env_.events.now()};
-  client::Client& client = process_at(0);
-  client::Output output;
-  if (request.is_linearizable) {
-    client.query_linearizable(std::move(request.payload), request.reads_from.value(), token,
-                              request.deadline, output, request.is_packed);
-  } else if (request.is_ordered_read) {
-    client.order_read(std::move(request.payload), token, request.deadline, output,
-                      request.is_packed);
-  } else if (request.reads_from) {
-    client.query(std::move(request.payload), *request.reads_from, token, request.deadline, output,
-                 request.is_packed);
-  } else {
-    client.submit(std::move(request.payload), token, request.deadline, output, request.is_packed,
-                  request.window);
-  }
-  perform(client, std::move(output));
-}
-
-void SiteClients::order_barrier(Duration deadline, Completed completed) {
-  const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, std::move(completed), env_.events.now()};
-  client::Output output;
-  process_at(0).order_barrier(token, deadline, output);
-  perform(clients_.front(), std::move(output));
-}
-
-void SiteClients::watch_progress() {
-  client::Output output;
-  process_at(0).watch_progress(output);
-  perform(clients_.front(), std::move(output));
-}
-
-bool SiteClients::tries_quorum_reads() const {
-  return config().sites.size() == 1 && client().tries_quorum_reads();
-}
-
-void SiteClients::submit_as(std::size_t writer, Bytes payload, Duration deadline, Done done) {
-  const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {payload, true, with_result(std::move(done)), env_.events.now()};
-  client::Client& client = process_at(writer);
-  client::Output output;
-  client.submit(std::move(payload), token, deadline, output);
-  perform(client, std::move(output));
-}
-
-void SiteClients::query(Bytes payload, Done done) {
-  read(std::move(payload), 0, with_result(std::move(done)));
-}
-
-void SiteClients::read(Bytes payload, Sequence min_sequence, Completed completed) {
-  request({std::move(payload), false, workload_.deadline, min_sequence}, std::move(completed));
-}
-
-void SiteClients::await_signal(wire::SignalWait wait, Completed completed) {
-  const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, std::move(completed)};
-  client::Output output;
-  clients_.front().await_signal(wait, token, output);
-  perform(clients_.front(), std::move(output));
-}
-
-void SiteClients::restore(Bytes step, Done done) {
-  const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, with_result(std::move(done)), env_.events.now()};
-  client::Output output;
-  clients_.front().restore(std::move(step), token, workload_.deadline, output);
-  perform(clients_.front(), std::move(output));
-}
-
-void SiteClients::reconfigure(Bytes step, Completed completed) {
-  const client::Token token = users_.size() + next_nonce_++;
-  asked_[token] = {{}, false, std::move(completed), env_.events.now()};
-  client::Output output;
-  clients_.front().reconfigure(std::move(step), token, workload_.deadline, output);
-  perform(clients_.front(), std::move(output));
-}
-
-void SiteClients::order_completed(const client::Completion& completion) {
-  const auto asked = asked_.extract(completion.token);
-  const Asked& one = asked.mapped();
-  if (one.update && completion.result && !deceived_) {
-    env_.checker.update_completed(one.payload, *completion.result, completion.sequence);
-  }
-  one.completed(completion);
 }
 
 void SiteClients::completed(const client::Completion& completion) {

@@ -97,7 +97,14 @@ class SiteClients {
   void query(Bytes payload, Done done);
   void restore(Bytes step, Done done);
   using Completed = std::function<void(const client::Completion& completion)>;
+  // These three are as in client::Client. The checker does not hear of their results.
   void reconfigure(Bytes step, Completed completed);
+  void act(Bytes step, Completed completed);
+  void prove(Bytes payload, Bytes nonce, Completed completed);
+  // An admin command that one operator may not give goes there, and gets its result from there.
+  using Propose = std::function<void(Bytes payload, Completed completed)>;
+  void propose_with(Propose propose) { propose_ = std::move(propose); }
+  bool may_need_approval() const { return propose_ && env_.config.sites.size() >= 3; }
   // The first two are submit() and query() for those who need sequence numbers.
   void order(Bytes payload, Completed completed, bool packed = false);
   void read(Bytes payload, Sequence min_sequence, Completed completed);
@@ -186,6 +193,9 @@ class SiteClients {
   void completed(const client::Completion& completion);
   void check_failure(const User& user, const Error& error) const;
   void write_completed(User& user, const Bytes& result, Sequence sequence);
+  using Begin =
+      std::function<void(client::Client& client, client::Token token, client::Output& out)>;
+  void begin_step(Completed completed, const Begin& begin);
   void order_completed(const client::Completion& completion);
   void check_read(const User& user, const Bytes& result, Sequence sequence);
   void check_linearizable(const User& user, const kv::Response& response);
@@ -200,6 +210,7 @@ class SiteClients {
   std::unique_ptr<client::EpochWatch> watch_;  // All processes share it.
   std::vector<Held> held_;                     // while the epoch is in doubt
   Ask ask_;
+  Propose propose_;
   std::vector<Bytes> servers_;  // their keys, by their index in a client
   std::vector<client::Client> clients_;
   std::map<std::pair<const client::Client*, client::TimerId>, EventQueue::EventId> timers_;

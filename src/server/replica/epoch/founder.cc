@@ -42,9 +42,11 @@ void Founder::sign(const wire::Founding& proposed, const Bytes& client) {
       !epochs::admits(proposed.tickets(), exchange_.ticket())) {
     return;
   }
+  if (!founders_.insert(client).second) return;
+  box_.output().orders.push_back("statement of " + to_hex(client) + ": this cluster is new");
+  if (founders_.size() < exchange_.chain().current().keys->operators_needed) return;
   store(proposed);
   box_.output().when_durable.push_back(step::timer_id(step::TimerClass::kFoundingStored));
-  box_.output().orders.push_back("statement of " + to_hex(client) + ": this cluster is new");
 }
 
 bool Founder::take(const wire::Founding& founding) {

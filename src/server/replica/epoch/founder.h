@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "server/replica/epoch/epoch_exchange.h"
 #include "server/step/outbox.h"
@@ -35,6 +36,7 @@ class Founder {
   const EpochExchange& exchange_;
   step::Outbox& box_;
   std::optional<wire::Founding> list_;
+  std::set<Bytes> founders_;  // These operators have proposed a list to this process.
   bool is_durable_ = false;
   bool is_unused_ = false;
 };

@@ -31,27 +31,39 @@ crypto::Digest fold_page(const crypto::Digest& before, PageKey key, BytesView co
   return crypto::sha256_parts({before.view(), number, page_digest(content).view()});
 }
 
-Bytes Restore::execute(BytesView step, std::uint64_t updates, Rules rules) {
+Bytes Restore::execute(BytesView step, const Sender& sender, std::uint64_t updates, Rules rules) {
   if (!rules.has(Feature::kRestoreIntoEmptyStore)) {
     return execute_in_new_cluster(step, updates, rules);
   }
   wire::RestoreStep parsed;
   const bool is_sound = parse_restore_step(step, parsed);
   const std::uint64_t restores_before = restores();
-  const Failure failure = is_sound ? follow(parsed, updates, rules) : kMalformedStep;
+  const bool steers = sender.acts_alone || (is_sound && may_steer(parsed, sender));
+  Failure failure;
+  if (steers) failure = is_sound ? follow(parsed, updates, rules) : kMalformedStep;
   if (restores() != restores_before) state_.set_updates(updates);
   pass(updates);
   Bytes history = parsed.history();
   if (is_sound && parsed.notes_history()) {
     if (history.empty()) {
-      history = note_history();
+      history = note_history(sender.key, rules);
     } else {
       name_snapshot(history);
     }
   }
+  const bool is_recorded = std::ranges::contains(state_.histories(), history);
+  if (is_sound && is_recorded && parsed.taken_ms() > 0 && sender.may_read_everything &&
+      rules.has(Feature::kApprovals)) {
+    state_.set_snapshot_ms(parsed.taken_ms());
+    has_changed_ = true;
+  }
 
   Progress result = report(failure);
-  if (std::ranges::count(state_.histories(), history) > 0) result.set_history(history);
+  if (!steers && (!is_sound || parsed.cancels() || !parsed.id().empty())) {
+    probe<"step of a restore lacks approval">();
+    result.set_error("the required operators have not approved this restore");
+  }
+  if (is_recorded) result.set_history(history);
   if (is_sound && parsed.asks_for_rules() && rules.has(Feature::kChosenRestoreRules)) {
     result.set_cluster_version(rules.number());
     if (built_in_.is_store()) result.set_access_rules(built_in_.access_rules());
@@ -84,15 +96,56 @@ Bytes Restore::execute_in_new_cluster(BytesView step, std::uint64_t updates, Rul
   return result.SerializeAsString();
 }
 
+// The digest in the last step covers all others, so an approver can load nothing else.
+bool Restore::may_steer(const wire::RestoreStep& step, const Sender& sender) const {
+  wire::RestoreStep approved;
+  if (!std::ranges::contains(state_.approvers(), sender.key) ||
+      !approved.ParseFromString(state_.approved())) {
+    return false;
+  }
+  if (step.id().empty()) return step.cancels();
+  return step.id() == approved.id() && !step.cancels() &&
+         (!step.has_end() || step.end().SerializeAsString() == approved.end().SerializeAsString());
+}
+
+Status Restore::approve(const Bytes& step, const Signatures& signatures, std::uint64_t updates) {
+  wire::RestoreStep parsed;
+  if (!parse_restore_step(step, parsed)) return bad_input(kMalformedStep);
+  if (parsed.cancels()) {
+    cancel();
+    order_ = "the restore is cancelled";
+    return {};
+  }
+  if (const auto obstacle = why_not_empty(updates)) {
+    return bad_input("the cluster is not empty: " + *obstacle);
+  }
+  end_approval();
+  state_.set_approved(step);
+  for (const wire::KeySignature& one : signatures) state_.add_approvers(one.key());
+  has_changed_ = true;
+  order_ = "a restore is approved";
+  return {};
+}
+
+void Restore::end_approval() {
+  has_changed_ = has_changed_ || !state_.approvers().empty();
+  state_.clear_approved();
+  state_.clear_approvers();
+}
+
+void Restore::cancel() {
+  end_approval();
+  if (!is_under_way()) return;
+  probe<"restore cancelled">();
+  enter(Progress::NEW);
+  order_ = "the restore is cancelled";
+}
+
 Restore::Failure Restore::follow(const wire::RestoreStep& step, std::uint64_t updates,
                                  Rules rules) {
-  if (step.cancels() && is_under_way()) {
-    probe<"restore cancelled">();
-    enter(Progress::NEW);
-    order_ = "the restore is cancelled";
-  }
+  if (step.cancels()) cancel();
   // Nobody validates the state, so a stolen key could load one that stops the servers.
-  if (operators_needed_ > 1 && !step.id().empty()) {
+  if (operators_needed_ > 1 && !step.id().empty() && !rules.has(Feature::kApprovals)) {
     return "it requires several operators, and so lets no single one load a state. Run `steward "
            "cluster set operators_needed=1` first, and raise that number again afterwards";
   }
@@ -105,6 +158,7 @@ Restore::Failure Restore::follow(const wire::RestoreStep& step, std::uint64_t up
 
 // A failure ends the restore.
 Progress Restore::report(const Failure& failure) {
+  if (failure) end_approval();
   if (failure && is_under_way()) {
     enter(Progress::NEW);
     order_ = "the restore has failed: " + *failure;
@@ -112,6 +166,7 @@ Progress Restore::report(const Failure& failure) {
   Progress result = state_;
   result.clear_hash_key();
   result.clear_histories();
+  result.clear_takers();
   result.clear_earlier_restores();
   result.set_error(failure.value_or(""));
   result.set_mark(kRestoreMark);
@@ -124,14 +179,32 @@ std::optional<std::string> Restore::why_not_empty(std::uint64_t updates) const {
   return "its service has executed updates or was restored, and cannot say whether it is empty";
 }
 
-Bytes Restore::note_history() {
+// The key with the most records loses its oldest, so that no key can push out those of another.
+// Records of earlier cluster versions come first, and have no key.
+void Restore::make_room_for_history() {
+  auto& histories = *state_.mutable_histories();
+  auto& takers = *state_.mutable_takers();
+  if (histories.size() < kMostHistories) return;
+  std::map<BytesView, int> counts;
+  for (const Bytes& taker : takers) ++counts[taker];
+  const auto most =
+      std::ranges::max_element(counts, {}, [](const auto& one) { return one.second; });
+  const int nameless = histories.size() - takers.size();
+  if (most == counts.end() || most->second <= nameless)
+    return void(histories.erase(histories.begin()));
+  const auto oldest = std::ranges::find(takers, most->first);
+  histories.erase(histories.begin() + nameless + (oldest - takers.begin()));
+  takers.erase(oldest);
+}
+
+Bytes Restore::note_history(BytesView taker, Rules rules) {
   const Pages& all = pages_.pages();
   const Pages table(all.lower_bound(group_of(kTablePages)), all.lower_bound(kRecordsGroup));
-  auto& histories = *state_.mutable_histories();
-  if (histories.size() >= kMostHistories) histories.erase(histories.begin());
+  make_room_for_history();
   state_.add_histories(crypto::sha256(encode_groups(table)).str());
+  if (rules.has(Feature::kApprovals)) state_.add_takers(Bytes(taker));
   has_changed_ = true;
-  return *histories.rbegin();
+  return *state_.histories().rbegin();
 }
 
 // `history` is a digest of the client table, followed by that of a snapshot. The operator has
@@ -152,10 +225,11 @@ void Restore::pass(std::uint64_t updates) {
 }
 
 void Restore::abandon_unless_empty(std::uint64_t updates) {
-  if (is_under_way() && why_not_empty(updates)) abandon();
+  if ((is_under_way() || !state_.approvers().empty()) && why_not_empty(updates)) abandon();
 }
 
 void Restore::abandon() {
+  end_approval();
   if (!is_under_way()) return;
   probe<"restore ended by a client's update">();
   enter(Progress::USED);
@@ -278,6 +352,7 @@ Restore::Failure Restore::finish(const wire::RestoreEnd& end, Rules rules) {
   probe<"snapshot restored">();
   if (restores() > 0) probe<"snapshot restored over an earlier one">();
   enter(Progress::DONE);
+  end_approval();
   state_.set_hash_key(end.hash_key());
   order_ = "a snapshot is restored";
   if (!continues) return {};

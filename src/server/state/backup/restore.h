@@ -12,6 +12,7 @@
 #include "common/features.h"
 #include "server/state/page_set.h"
 #include "service/built_in.h"
+#include "wire/epoch.pb.h"
 #include "wire/restore.pb.h"
 
 namespace steward::state {
@@ -24,6 +25,13 @@ crypto::Digest fold_page(const crypto::Digest& before, PageKey key, BytesView co
 
 class Restore {
  public:
+  struct Sender {
+    BytesView key;
+    bool acts_alone = true;  // It is an operator, and one is enough.
+    bool may_read_everything = true;
+  };
+  using Signatures = google::protobuf::RepeatedPtrField<wire::KeySignature>;
+
   // `service` and `pages` outlive it. `operators_needed` is that of the epoch.
   Restore(StateMachine& service, PageSet& pages, std::uint32_t operators_needed)
       : service_(service),
@@ -34,7 +42,10 @@ class Restore {
   // `updates` always counts the clients' updates that have been executed, steps included.
 
   // Returns an encoded RestoreProgress. The pages of the client table must be up to date.
-  Bytes execute(BytesView step, std::uint64_t updates, Rules rules);
+  Bytes execute(BytesView step, const Sender& sender, std::uint64_t updates, Rules rules);
+  // These operators have approved an Action.restore.
+  Status approve(const Bytes& step, const Signatures& signatures, std::uint64_t updates);
+  UnixMs snapshot_time() const { return state_.snapshot_ms(); }
   // For the log of admin commands, if the last step has begun or ended a restore.
   std::optional<Bytes> take_order() { return std::exchange(order_, std::nullopt); }
   // The service may have more collections of records under its new cluster version.
@@ -66,13 +77,17 @@ class Restore {
   using Failure = std::optional<std::string>;
 
   Bytes execute_in_new_cluster(BytesView step, std::uint64_t updates, Rules rules);
+  bool may_steer(const wire::RestoreStep& step, const Sender& sender) const;
+  void cancel();
+  void end_approval();
   Failure follow(const wire::RestoreStep& step, std::uint64_t updates, Rules rules);
   wire::RestoreProgress report(const Failure& failure);
   std::optional<std::string> why_not_empty(std::uint64_t updates) const;
   std::uint64_t restores() const {
     return state_.earlier_restores() + (state_.phase() == wire::RestoreProgress::DONE ? 1 : 0);
   }
-  Bytes note_history();
+  Bytes note_history(BytesView taker, Rules rules);
+  void make_room_for_history();
   void name_snapshot(const Bytes& history);
   Failure take(const wire::RestoreStep& step, Rules rules);
   bool make_trees();

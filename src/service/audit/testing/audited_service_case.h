@@ -25,7 +25,8 @@ inline std::unique_ptr<AuditedService> make_service(std::uint64_t history = 1000
                                                     std::uint64_t memory_bytes = 1 << 30,
                                                     Rules rules = Rules::newest()) {
   auto service = std::make_unique<AuditedService>(std::make_unique<kv::KvStore>(kv::HashKey{}),
-                                                  AuditOptions{{kOperator}, history, memory_bytes});
+                                                  AuditOptions{history, memory_bytes});
+  service->set_roles({.inspectors = {kOperator}});
   follow_rules(*service, rules);
   return service;
 }
@@ -41,7 +42,8 @@ class AuditedServiceTest : public testing::Test {
 
   Response apply(const Bytes& client, const Bytes& payload) {
     const Bytes update = client + std::to_string(++updates_) + payload;
-    return kv::decoded_as<Response>(service_->apply_from({client, update}, payload));
+    return kv::decoded_as<Response>(
+        service_->apply_from({client, update, client == kOperator}, payload));
   }
 
   // As an ordered update; the first value as text.

@@ -1,0 +1,28 @@
+// An operator's steps with actions, which need several approvals (docs/protocols/approvals.md).
+#pragma once
+
+#include <string>
+
+#include "cli/client/site_client.h"
+#include "wire/action.pb.h"
+
+namespace steward::cli {
+
+inline constexpr const char* kRemedyForJointOperator =
+    ". Where several operators are required, one has only the rights that they have granted to it "
+    "with `steward acl set --key`";
+
+// An operator can replace its action at any time, so a name is a whole digest.
+inline std::string action_name(BytesView encoded) { return crypto::sha256(encoded).hex(); }
+
+// A refusal is an error.
+Result<wire::ActionResult> take_action_step(SiteClient& client, const wire::ActionStep& step = {});
+
+// These return the result of the action if this approval was the last that it needed. While it is
+// pending, the error has the code kUnhealthy, and says what the next operator runs.
+Result<Bytes> approve_action(SiteClient& client, const Bytes& encoded,
+                             const wire::ActionResult& before);
+Result<Bytes> propose_action(SiteClient& client, wire::Action effect);
+Result<Bytes> propose_payload(SiteClient& client, Bytes payload);
+
+}  // namespace steward::cli
