@@ -6,6 +6,7 @@ install(DIRECTORY packaging/systemd/ DESTINATION lib/systemd/system COMPONENT st
 install(FILES packaging/sysusers.conf DESTINATION lib/sysusers.d RENAME steward.conf
   COMPONENT steward)
 install(DIRECTORY packaging/monitoring DESTINATION share/steward COMPONENT steward)
+install(FILES verifier/steward_proof.py DESTINATION share/steward COMPONENT steward)
 install(DIRECTORY docs examples DESTINATION share/doc/steward COMPONENT steward)
 install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md DESTINATION share/doc/steward
   COMPONENT steward)
