@@ -2,7 +2,8 @@
 """Runs a Steward cluster on this machine, with an emulated delay of 50 ms between its sites. The
 demo writes apt's package index, or generated records, through Redis connections at every site.
 Meanwhile it kills servers and cuts off a site, where it shows a local and a linearizable read. At the
-end it verifies every value. The exit code is 0 only if every check passes."""
+end it verifies every value, stops the cluster, and checks a signed proof of one value offline. The exit
+code is 0 only if every check passes."""
 
 import argparse
 import collections
@@ -20,6 +21,7 @@ from demolib.load import Load
 from demolib.lying_executors import LyingExecutors
 from demolib.moves import Moves
 from demolib.packages import generated_records, read_packages
+from demolib.proof import OfflineProof
 from demolib.reads import Reads
 from demolib.resp import Redis, ReplyError
 from demolib.screen import Screen, percentile
@@ -547,8 +549,12 @@ def main():
     try:
         demo = Demo(options, cluster, screen)
         held = demo.run()
-        if held and options.keep:
-            keep_running(cluster, screen, demo.dashboard)
+        if held:
+            proof = OfflineProof(cluster, screen)
+            if options.keep:
+                keep_running(cluster, screen, demo.dashboard)
+            cluster.stop()
+            proof.check()
     except (ClusterError, ReplyError, OSError) as error:
         held = False
         screen.say()
