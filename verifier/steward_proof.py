@@ -475,7 +475,7 @@ class Verifier:
     def verify(self, proof: bytes | str, nonce: bytes | str, command: Sequence[bytes | str | int], *,
                allow_removed: bool = False) -> Proved:
         """It returns what `proof` shows, and raises only ProofError whatever `proof` is. `command` has
-        the words that followed the nonce in PROVE, in the same case. Set `allow_removed` only if you
+        the words that followed the nonce in PROVE. Set `allow_removed` only if you
         know that the proof is older than the removal of its signers."""
         _require(command and not isinstance(command, (bytes, str)),
                  'the expected command must be a list of words, such as ["GET", "key"]')
@@ -495,7 +495,8 @@ class Verifier:
         self._check_position(epochs, proof.position)
         claimed_nonce, time_ms, command, reply = _read_claim(proof.claim)
         _require(claimed_nonce == nonce, "it has another nonce, so it may be an old one")
-        if expected not in (None, command):
+        if expected and not (command and command[0].lower() == expected[0].lower() and
+                             command[1:] == expected[1:]):
             raise ProofError(f"it is about another command: {_words_text(command)[:200]}")
         remaining = self._known[-1].members.intersection(proof.signatures)
         rests_on_removed = number < self.newest_epoch and not (

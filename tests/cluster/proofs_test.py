@@ -214,7 +214,7 @@ class ProofCase(ClusterCase):
     def assert_only_the_genuine_holds(self, proof, signers):
         self.assertEqual(len(self.assert_valid(proof).signers), signers)
         self.assert_invalid(proof, "another nonce", nonce=NONCE + "0")
-        for command in (("GET", "gate"), ("STRLEN", "door"), ("get", "door"), (*GET, "door")):
+        for command in (("GET", "gate"), ("STRLEN", "door"), ("GET", "DOOR"), (*GET, "door")):
             self.assert_invalid(proof, "another command", command)
         for name, text in altered(proof).items():
             with self.subTest(name):
@@ -372,7 +372,7 @@ class Gateway(ProofCase):
         for text in (windows, b"\xef\xbb\xbf" + windows, windows.decode().encode("utf-16"),
                      proof.strip(), proof.replace(b"\n", b"\n\n"), proof.replace(claim, claim.upper())):
             self.assert_valid(text)
-        self.assertEqual(self.verifier.verify(proof.decode(), NONCE.encode(), GET).reply, b"open")
+        self.assertEqual(self.verifier.verify(proof.decode(), NONCE.encode(), ("get", "door")).reply, b"open")
 
     def test_a_proof_of_another_cluster(self):
         proof = self.door_proof()
