@@ -57,6 +57,43 @@ class Init(unittest.TestCase):
         self.assertEqual(self.secrets("spare-operator.tar"), ["etc/steward/client-spare-2/client.key"])
         self.assertEqual(self.secrets("operator.tar"), ["etc/steward/client-operator/client.key"])
 
+    def test_named_operators_and_auditors_get_their_own_archives(self):
+        said = self.init("--site=a=b,c,d,e", "--operator=ann", "--operator=bob", "--operator=eve",
+                         "--operators-needed=2", "--auditor=audit")
+        self.assertNotIn("warning", said)
+        people = ["auditor-audit", "operator-ann", "operator-bob", "operator-eve"]
+        self.assertEqual(sorted(one.stem for one in self.out.glob("*or*.tar")), people)
+        for person in people:
+            self.assertEqual(self.secrets(f"{person}.tar"),
+                             [f"etc/steward/client-{person.split('-')[1]}/client.key"])
+        keys = json.loads(self.text("operator-ann.tar", "etc/steward/client-ann/cluster.pub"))
+        self.assertEqual(keys["format"], "steward cluster keys 6")
+        self.assertFalse({"operator", "spare"} & {one["name"] for one in keys["clients"]})
+        self.assertIn("On the machines of 2 operators", self.printed)
+        client, ceremony = self.single_points()
+        self.assertIn("without a rule (gateway-a)", client)
+        self.assertIn("This machine has seen all keys", ceremony)
+
+    def single_points(self):
+        return self.printed.split("could still corrupt the data:\n")[1].splitlines()
+
+    def test_single_operators_and_shared_hosts_are_single_points(self):
+        self.init("--site=a=b,b,c,d")
+        operators, _, host, _ = self.single_points()
+        self.assertRegex(operators, r"\(spare, operator\).*operators_needed=2")
+        self.assertIn("(b) can change all data", host)
+
+    def test_required_operators_are_named_and_can_be_replaced(self):
+        required = ("--site=a=b,c,d,e", "--operators-needed=2")
+        for names, words in (((), "name each with --operator"),
+                             (("--operator=ann",), "name more with --operator"),
+                             (("--operator=ann", "--operator=ann"), "given twice"),
+                             (("--operator=ann", "--operator=bob", "--auditor=bob"), "given twice")):
+            self.assertIn(words, self.init(*required, *names, code=3))
+            self.assertFalse(self.out.exists())
+        self.assertIn("if one operator's key is lost",
+                      self.init(*required, "--operator=ann", "--operator=bob"))
+
     def test_metrics_for_every_process(self):
         self.init("--site=a=h,h,::1,k", "--site=b=t1,t2,t3/e1,e2,e3", "--metrics", "--metrics-host=b=app")
         written = (self.out / "steward-targets.json").read_text()

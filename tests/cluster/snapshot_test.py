@@ -280,13 +280,15 @@ class EmptyStore(SnapshotCase):
         self.assertIn("new keys", self.steward(cluster, "restore", self.snapshot, code=3))
         self.assertIn("Taken: unknown", self.steward(cluster, "backup", "--verify", self.snapshot))
 
-    def test_not_while_several_operators_are_required(self):
+    def test_not_alone_while_several_operators_are_required(self):
         cluster = self.filled_cluster({})
         self.steward(cluster, "client", "add", "second", "--operator", "--out",
                      self.directory / "new")
-        self.steward(cluster, "cluster", "set", "operators_needed=2")
         self.steward(cluster, "backup", "--snapshot", self.snapshot)
-        self.assertIn("operators_needed=1", self.steward(cluster, "restore", self.snapshot, code=3))
+        self.steward(cluster, "cluster", "set", "operators_needed=2")
+        self.assertIn("--snapshot-by",
+                      self.steward(cluster, "backup", "--snapshot", self.directory / "next", code=5))
+        self.assertIn("1 of 2 approvals", self.steward(cluster, "restore", self.snapshot, code=5))
 
     def test_an_unfinished_restore_outlasts_a_change_and_can_be_cancelled(self):
         self.steward(self.filled_cluster(LARGE), "backup", "--snapshot", self.snapshot)

@@ -8,6 +8,7 @@ existing installation of it, which is then not built.
 """
 
 import os
+import re
 import signal
 import subprocess
 import tempfile
@@ -15,7 +16,8 @@ import time
 import unittest
 
 from installation import Installation
-from release_cluster import PATIENCE_S, ReleaseCluster, Writer, connect, free_ports, wait_for
+from release_cluster import (PATIENCE_S, ClusterError, ReleaseCluster, ReplyError, Writer, connect,
+                             free_ports, wait_for)
 
 CAUSE = "cluster version"
 REMEDY = "install the same release"
@@ -41,7 +43,7 @@ class OldCluster(unittest.TestCase):
                                                 shaped=False, top=self.top)
         self.addCleanup(cluster.stop)
         cluster.write_file()
-        cluster.make_keys("--client=early")
+        cluster.make_keys("--client=early", "--operator=second")
         cluster.start_servers()
         cluster.wait_connected()
         cluster.start_gateways()
@@ -212,6 +214,64 @@ class LoneServerWithQuarantine(LoneServer):
     sites = 3
     local = "pbft+single+single"
     top = ('recovery = "epoch"',)
+
+
+class TwoOperators(OldCluster):
+    """In 0.5, operators_needed applied only to changes, so one operator's commands must replay."""
+
+    sites = 1
+
+    def act_alone(self, port):
+        """No checkpoint covers these commands, so every server has to execute them again."""
+        cluster = self.cluster
+
+        def checkpoints():
+            return {server: one["local_stable"] for server, one in cluster.wait_equal().items()}
+
+        def has_acted():
+            before = checkpoints()
+            with connect(port) as redis:
+                self.count = redis.command("INCR", "count")
+            cluster.maxmemory(str(1_000_000 + self.count))
+            cluster.set_rule("--user", f"ann{self.count}", "on nopass ~count +get")
+            return checkpoints() == before
+
+        wait_for("the commands are above the last checkpoint", has_acted)
+
+    def check_what_it_did(self):
+        cluster = self.cluster
+        self.assertIn(f"maxmemory is {1_000_000 + self.count}", cluster.maxmemory())
+        with connect(cluster.gateway_ports[0]) as redis:
+            redis.command("AUTH", f"ann{self.count}", "any")
+            self.assertEqual(int(redis.command("GET", "count")), self.count)
+
+    def test_earlier_commands_replay_and_later_ones_need_approval(self):
+        cluster, port = self.cluster, free_ports(1)[0]
+        cluster.ask("cluster set", "operators_needed=2")
+        cluster.start_gateway_of("operator", 0, port)
+        self.act_alone(port)
+        cluster.kill_processes()
+
+        cluster.steward = NEW
+        cluster.start_servers()
+        cluster.start_gateways()
+        cluster.wait_upgraded()
+        self.check_what_it_did()
+
+        cluster.start_gateway_of("operator", 0, port)
+        with connect(port) as redis, self.assertRaisesRegex(ReplyError, "^NOPERM"):
+            redis.command("INCR", "count")
+        with self.assertRaisesRegex(ClusterError, "(?s)code 5.*1 of 2 approvals"):
+            cluster.set_rule("--user", f"ann{self.count}", "off")
+        with self.assertRaisesRegex(ClusterError, "(?s)code 5.*1 of 2 approvals") as pending:
+            cluster.maxmemory("2000000")
+        self.check_what_it_did()
+
+        cluster.run_as("second", "approve", re.search(r"approve (\w{64})", str(pending.exception))[1])
+        self.assertIn("maxmemory is 2000000", cluster.maxmemory())
+        self.assertEqual([(one["kind"], one["verified"]) for one in cluster.ask("log")],
+                         [("upgrade", True), ("action", True)])
+        cluster.wait_equal()
 
 
 class EarlyClients(OldCluster):
