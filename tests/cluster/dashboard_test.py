@@ -7,12 +7,15 @@ import itertools
 import json
 import os
 import re
+import shutil
 import signal
 import subprocess
+import time
 import unittest
 
 from selenium.webdriver import ActionChains, Keys
 
+from approvals_case import AUDITOR, FIRST, GATEWAY, SECOND, THIRD, ApprovingCluster
 from changing_cluster import ChangingCluster, new_address
 from cluster_case import PATIENCE_S, LoadedCase, wait_for
 from demolib.browser import DESKTOP, PHONE, Browser
@@ -308,6 +311,7 @@ class Renumbering(DashboardCase):
         cluster.change("cluster remove-server", "--site=0", "--server=1")
         cluster.wait_settled(2)
         self.see("#cluster", "epoch 2")
+        self.see("#logged", r"(?s)(Change the configuration\s+operator\s+1.*){2}")
         self.assertGreaterEqual(len(self.dashboard.state()["history"]), samples)
         self.see("#events", rf"(?s)Epoch 2 is in force.*- server [^\n]*{removed['address']}.*"
                             "Epoch 1 is in force.*is no longer pending")
@@ -329,6 +333,70 @@ class Renumbering(DashboardCase):
         self.assertEqual(self.browser.text("#change"), "")
         self.assert_fits(PHONE)
         self.assertEqual(self.browser.errors(), [])
+
+
+class Approvals(DashboardCase):
+    cluster_type = ApprovingCluster
+    sites = 1
+
+    @classmethod
+    def start(cls):
+        shutil.rmtree(cls.cluster.keys)
+        cls.cluster.make_keys(f"--operator={SECOND}", f"--operator={THIRD}", f"--auditor={AUDITOR}",
+                              "--operators-needed=2")
+        cls.cluster.start()
+        cls.cluster.found_by([FIRST, SECOND])
+
+    def open_as(self, client):
+        process = self.enterContext(subprocess.Popen(self.cluster.command("dashboard", client=client),
+                                                     stdout=subprocess.PIPE, text=True))
+        self.addCleanup(process.terminate)
+        self.browser.driver.get(re.search(r"http://127\.0\.0\.1:\d+/", process.stdout.readline())[0])
+
+    def assert_has_no_secret(self):
+        self.assertNotRegex(json.dumps(self.dashboard.state()), "secret|[0-9a-f]{32}")
+
+    def test_actions_are_shown_as_text_and_without_values(self):
+        cluster = self.cluster
+        run = cluster.propose("run", "--", "SET", "secret-key", "secret-value")
+        cluster.propose("acl set", "--user", "x" + MARKUP, "--", "on", "~secret*", ">secret-" + "pass" * 8,
+                        client=THIRD)
+        self.see("#pending", r"Run the command set\s+It has 1 of 2 approvals, by operator")
+        self.see("#pending", rf"Change the rule of user 'x{re.escape(MARKUP)}'\s+It has .* by third")
+        self.assert_has_no_secret()
+        self.assertEqual(self.browser.count("img"), 0)
+
+        cluster.run(SECOND, "approve", run)
+        self.see("#pending", "^None")
+        self.see("#logged tbody tr:first-child", r"Run the command set\s+operator, second\s+2$")
+        cluster.run(SECOND, "approve", cluster.propose("run", "--", "INCR", "secret-key"), code=3)
+        self.see("#logged tbody tr:first-child", "failed Run the command incr")
+        cluster.agree("scripts", "--allow", "ab" * 20)
+        self.see("#logged tbody tr:first-child", r"\d:\d\d:\d\d\s+Change the allowed scripts")
+        (self.directory / "payload").write_text("secret")
+        cluster.propose("run", "--payload", "payload")
+        self.see("#pending", "Send other bytes to the service")
+        self.assert_has_no_secret()
+        self.assert_fits(PHONE)
+        cluster.run(FIRST, "approve", "--withdraw")
+        self.see("#pending", "^None")
+        self.assertEqual(self.browser.errors(), [])
+
+    def test_an_unchanged_log_is_not_read_again(self):
+        def is_quiet():
+            before = self.client_updates()
+            time.sleep(5)  # This is longer than the pause between two reads.
+            return self.client_updates() == before
+
+        self.see("#pending", "^None")
+        wait_for("the page orders nothing", is_quiet)
+
+    def test_it_needs_the_key_of_an_operator_or_an_auditor(self):
+        self.open_as(GATEWAY)
+        self.see("#pending", "need the key of an operator or an auditor")
+        self.assertEqual(self.browser.text("#logged"), "")
+        self.open_as(AUDITOR)
+        self.see("#pending", "^None")
 
 
 class Accountability(DashboardCase):
@@ -370,6 +438,7 @@ class OneSiteWithAGraph(DashboardCase):
         with self.redis() as redis:
             replies = redis.pipeline([("SET", f"filler:{i}", "x" * 500) for i in range(5)])
         self.assertIsInstance(replies[-1], ReplyError)
+        self.see("#logged", r"Set maxmemory\s+operator\s+1")
         self.see("#verdict", "works, with problems")
         self.see("#problems", "Maxmemory is full: .* raise it with steward maxmemory")
         self.wait_equal()
@@ -409,6 +478,7 @@ class OneSiteWithAGraph(DashboardCase):
         self.assertNotIn("adopted", self.browser.text("#events"))
         self.cluster.graph("adopt", json.loads(self.cluster.graph("regenerate", "--json"))["digest"])
         self.see("#events", "A regenerated state has been adopted")
+        self.see("#logged", "(?s)Adopt a regenerated state.*Add a mark to the Accountability Graph")
         self.assertEqual(self.browser.errors(), [])
 
 

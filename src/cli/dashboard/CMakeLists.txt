@@ -15,6 +15,6 @@ steward_library(dashboard_model
   SOURCES cluster_view.cc event_log.cc page.cc rates.cc ${CMAKE_CURRENT_BINARY_DIR}/web_files.cc
   DEPS steward_wire steward_config HEADERS wire JOINED COLD)
 steward_library(dashboard
-  SOURCES dashboard.cc state_json.cc taint_watcher.cc
+  SOURCES action_outline.cc action_watcher.cc dashboard.cc state_json.cc taint_watcher.cc
   DEPS steward_dashboard_model steward_http steward_process steward_gateway steward_service
     nlohmann_json::nlohmann_json HEADERS net JOINED COLD)

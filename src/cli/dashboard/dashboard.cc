@@ -60,10 +60,12 @@ class Recorder {
     background_ = {.chain = &chain_.emplace(own.chain)};
     rates_.begin_epoch();
     taint_.reset();
-    if (!own.config().accountability.enabled) return;
+    actions_.reset();
     auto client = process::backend_of(own, site < own.config().sites.size() ? site : 0);
     client.deadline = kQuestionDeadline;
-    taint_.emplace(std::move(client));
+    if (own.config().accountability.enabled) taint_.emplace(client);
+    client.needs_several_sites = true;
+    if (own.keys().may_inspect(own.signer->public_key())) actions_.emplace(std::move(client));
   }
 
   // Returns the new state as JSON.
@@ -82,7 +84,9 @@ class Recorder {
                  fmt::format("has {} mark{}", marks, marks == 1 ? "" : "s")});
       if (report->error.empty()) log_.note_adoptions(unix_ms, report->taint->adoptions);
     }
-    return state_json({unix_ms, *epoch_, poll, view, rates_, log_, report});
+    if (actions_) actions_->observe(*epoch_, poll.statuses, view.working_sites);
+    const auto actions = actions_.transform(&ActionWatcher::report);
+    return state_json({unix_ms, *epoch_, poll, view, rates_, log_, report, actions});
   }
 
  private:
@@ -103,6 +107,7 @@ class Recorder {
   Rates rates_;
   EventLog log_;
   std::optional<TaintWatcher> taint_;
+  std::optional<ActionWatcher> actions_;
 };
 
 // Watches the members of the last epoch of `chain`.
@@ -245,9 +250,10 @@ void add_dashboard(process::Verb app, int& exit_code) {
       "Serve a live, read-only web page about the cluster.\n"
       "The page shows the sites and servers, their leaders, the links, throughput and\n"
       "latency, the faults that each site can still take, evidence, state transfers,\n"
-      "tainted updates and recent events. The command listens only on 127.0.0.1, prints\n"
-      "the address, and runs until it receives SIGTERM or SIGINT. It asks all servers;\n"
-      "--site only selects the first site to ask about the Accountability Graph.");
+      "tainted updates, pending actions, the log of actions and recent events. The command\n"
+      "listens only on 127.0.0.1, prints the address, and runs until it receives SIGTERM or\n"
+      "SIGINT. It asks all servers; --site only selects the first site to ask about actions\n"
+      "and the Accountability Graph.");
   add_site_client_options(verb, flags->client);
   verb.add_option("--port", flags->port, "Port to listen on (default: any free port)");
   verb.callback([flags, &exit_code] { exit_code = dashboard::serve(*flags); });

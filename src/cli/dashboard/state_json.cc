@@ -135,6 +135,28 @@ Json accountability_json(const std::optional<TaintReport>& report) {
   return {{"taint", report->taint ? taint_json(*report->taint) : Json()}, {"error", report->error}};
 }
 
+Json actions_json(const Actions& actions) {
+  Json out = {{"pending", Json::array()}, {"logged", Json::array()}};
+  for (const PendingOutline& one : actions.pending) {
+    out["pending"].push_back({{"what", one.what}, {"signers", one.signers}});
+  }
+  for (const LoggedOutline& one : actions.logged) {
+    out["logged"].push_back({{"number", one.number},
+                             {"unix_ms", one.time_ms == 0 ? Json() : Json(one.time_ms)},
+                             {"what", one.what},
+                             {"signers", one.signers},
+                             {"has_failed", one.has_failed}});
+  }
+  return out;
+}
+
+Json approvals_json(const State& state) {
+  if (!state.actions) return {};
+  return {{"operators_needed", state.epoch.keys->operators_needed},
+          {"actions", or_null(state.actions->actions.transform(actions_json))},
+          {"error", state.actions->error}};
+}
+
 }  // namespace
 
 std::string stopped_json(const std::string& reason) {
@@ -154,6 +176,7 @@ std::string state_json(const State& state) {
               {"slowness", view.slowness},
               {"remedy_for_slowness", wire::kRemedyForSlowness},
               {"leader", leader_json(view.leader)},
+              {"approvals", approvals_json(state)},
               {"accountability", accountability_json(state.accountability)}};
   for (const char* name : {"sites", "links", "accusations", "history", "events"}) {
     out[name] = Json::array();

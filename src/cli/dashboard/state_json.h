@@ -8,6 +8,7 @@
 #include <string>
 
 #include "cli/client/witnesses.h"
+#include "cli/dashboard/action_watcher.h"
 #include "cli/dashboard/cluster_view.h"
 #include "cli/dashboard/event_log.h"
 #include "cli/dashboard/rates.h"
@@ -30,6 +31,7 @@ struct State {
   const Rates& rates;
   const EventLog& log;
   const std::optional<TaintReport>& accountability;  // empty if the cluster keeps no graph
+  const std::optional<ActionReport>& actions;        // empty if the key may not read them
 };
 
 std::string state_json(const State& state);

@@ -39,6 +39,12 @@ export function timeOfDay(unixMs) {
   return new Date(unixMs).toLocaleTimeString("en-GB");
 }
 
+/** @param {number | null} unixMs */
+export function dateAndTime(unixMs) {
+  if (unixMs === null) return UNKNOWN;
+  return new Date(unixMs).toLocaleString("en-GB", {dateStyle: "medium", timeStyle: "medium"});
+}
+
 /** @param {string} text */
 export function capitalized(text) {
   return text.charAt(0).toUpperCase() + text.slice(1);

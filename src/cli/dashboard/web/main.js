@@ -5,8 +5,8 @@ import {drawChart} from "./charts.js";
 import {drawDiagram} from "./diagram.js";
 import {byId, fill, html} from "./dom.js";
 import {UNKNOWN, duration, number, timeOfDay, withPrefix} from "./format.js";
-import {showAccountability, showLinks, showNotes, showServers, showSites, showSlowness,
-        showSummary, showTrouble} from "./panels.js";
+import {showAccountability, showActions, showLinks, showNotes, showServers, showSites,
+        showSlowness, showSummary, showTrouble} from "./panels.js";
 
 const INTERVAL_MS = 1000;
 const TIMEOUT_MS = 5000;
@@ -55,7 +55,7 @@ function render() {
   if (!shown) return;
   byId("main").hidden = false;
   fill("updated", `${paused ? "Paused at" : "Updated"} ${timeOfDay(shown.unix_ms)}`);
-  for (const show of [showSummary, showSites, showTrouble, showSlowness, showNotes,
+  for (const show of [showSummary, showSites, showTrouble, showSlowness, showNotes, showActions,
                       showAccountability, showServers, showLinks, drawDiagram, showCharts]) {
     show(shown);
   }

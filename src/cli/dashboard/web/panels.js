@@ -1,8 +1,8 @@
 // Fills the parts of the page that are text.
 
 import {byId, fill, html, table} from "./dom.js";
-import {UNKNOWN, capitalized, count, duration, fullName, label, number, place, timeOfDay,
-        withPrefix} from "./format.js";
+import {UNKNOWN, capitalized, count, dateAndTime, duration, fullName, label, number, place,
+        timeOfDay, withPrefix} from "./format.js";
 
 /** @typedef {import("./dom.js").Child} Child */
 
@@ -156,6 +156,50 @@ export function showNotes({notes}) {
   fill("notes", list(notes.map(warningItem), "None."));
 }
 
+/** @param {string} error why the last answer may be old, or empty */
+function notCurrent(error) {
+  return error ? [html("p", "", badge("warning", "not current"), " ", capitalized(error))] : [];
+}
+
+/**
+ * @param {Actions["pending"]} pending
+ * @param {number} needed approvals
+ */
+function describePending(pending, needed) {
+  const items = pending.map(({what, signers}) => html(
+    "li", "warning", html("bdi", "", capitalized(what)),
+    html("p", "note",
+         `It has ${signers.length} of ${needed} approvals, by ${signers.join(", ")}.`)));
+  const advice = html("p", "note", ...withCode("`steward approve` shows exactly what they do."));
+  return [list(items, "None."), ...(items.length > 0 ? [advice] : [])];
+}
+
+/** @param {Actions["logged"]} logged */
+function describeLog(logged) {
+  if (logged.length === 0) return html("p", "note", "The log has no entry.");
+  return table(["Entry", "When", "What", "By", "Approvals"], logged.map((one) => [
+    String(one.number), dateAndTime(one.unix_ms),
+    html("bdi", "", ...(one.has_failed ? [badge("bad", "failed"), " "] : []),
+         capitalized(one.what)),
+    one.signers.join(", ") || "the servers", String(one.signers.length || UNKNOWN),
+  ]));
+}
+
+/** @param {State} state */
+export function showActions({approvals}) {
+  for (const id of ["logged-title", "logged"]) byId(id).hidden = !(approvals && approvals.actions);
+  if (!approvals) {
+    fill("pending", html("p", "note", ...withCode(
+      "Actions and their log need the key of an operator or an auditor: see `--client`.")));
+    return;
+  }
+  const {actions, operators_needed, error} = approvals;
+  const parts = actions ? describePending(actions.pending, operators_needed) :
+    [html("p", "note", "Waiting for an answer.")];
+  fill("pending", ...notCurrent(error), ...parts);
+  if (actions) fill("logged", describeLog(actions.logged));
+}
+
 /**
  * @param {State} state
  * @param {Taint} taint
@@ -187,10 +231,7 @@ export function showAccountability(state) {
   byId("accountability").hidden = !state.accountability;
   if (!state.accountability) return;
   const {taint, error} = state.accountability;
-  const parts = taint ? describeTaint(state, taint) : [];
-  if (error) {
-    parts.unshift(html("p", "", badge("warning", "not current"), " ", capitalized(error)));
-  }
+  const parts = [...notCurrent(error), ...(taint ? describeTaint(state, taint) : [])];
   fill("marks", ...(parts.length > 0 ? parts : [html("p", "note", "Waiting for an answer.")]));
   const rows = (taint ? taint.tainted : []).map((one) => [
     String(one.update), badge(one.label === "corrupt" ? "bad" : "warning", one.label),

@@ -61,6 +61,14 @@ interface Taint {
   tainted: { update: number; label: string; client: string; title: string; cause: string }[];
 }
 
+interface Actions {
+  pending: { what: string; signers: string[] }[];
+  /** The newest is first. */
+  logged: {
+    number: number; unix_ms: number | null; what: string; signers: string[]; has_failed: boolean;
+  }[];
+}
+
 interface State {
   unix_ms: number;
   cluster: string;
@@ -79,5 +87,7 @@ interface State {
   accusations: Accusation[];
   history: Sample[];
   events: { unix_ms: number; subject: string; condition: Condition; details: string[] }[];
+  /** It is null if the dashboard's key may not read the actions. */
+  approvals: { operators_needed: number; actions: Actions | null; error: string } | null;
   accountability: { taint: Taint | null; error: string } | null;
 }
