@@ -765,6 +765,39 @@ groups:
             Delete keys, or raise the limit with `steward maxmemory`, before writes are refused. See
             docs/operations.md#limit-how-much-clients-store.
 
+      # --- Backups
+
+      # A cluster without a snapshot counts once Prometheus has known it for as long as a snapshot
+      # may be old.
+      - record: steward:member:snapshot_age
+        expr: |
+          time() - max by (cluster, site, role, instance) (
+            steward_last_snapshot_seconds{role=~"server|executor"} != 0)
+          or
+          max by (cluster, site, role, instance) (
+            steward_last_snapshot_seconds{role=~"server|executor"} == 0
+              and steward_last_snapshot_seconds offset 36h) + Inf
+      # A time in the future would hide the end of the backups until then, so it counts as old. A
+      # correct server that lags reports an old time too, so a confirmed recent one overrules it.
+      - alert: StewardSnapshotOld
+        expr: |
+          count by (cluster) (max by (cluster, site) (
+            count by (cluster, site, role) (
+              steward:member:snapshot_age > 36 * 3600 or steward:member:snapshot_age < -3600
+            ) >= steward:group:witnesses
+          )) >= steward:cluster:witnesses
+            unless
+          count by (cluster) (max by (cluster, site) (
+            count by (cluster, site, role) (steward:member:snapshot_age <= 36 * 3600 >= -3600)
+              >= steward:group:witnesses
+          )) >= steward:cluster:witnesses
+        labels: {severity: warning}
+        annotations:
+          summary: Cluster {{ $labels.cluster }} knows of no snapshot from the last 36 hours.
+          description: >-
+            On the backup host, read `journalctl -u 'steward-backup@*'`, and check the timer, the
+            free space and the clock. See docs/operations.md#take-daily-snapshots.
+
       # --- Clocks
 
       # A server reads its clock up to a second before it is scraped. Prometheus' own clock cancels

@@ -105,7 +105,7 @@ class Model:
             values |= {"checkpoint_digest": 2**48 - 1, "checkpoint_sequence": 48,
                        "stored_bytes": 95, "stored_limit_bytes": 0,
                        "server_damaged_ranges": 0, "clock_seconds": clock(0),
-                       "agreed_time_lag_seconds": 0}
+                       "agreed_time_lag_seconds": 0, "last_snapshot_seconds": 0}
         for metric, value in values.items():
             self.set(one, metric, value)
 
@@ -173,8 +173,8 @@ class PromtoolCase(unittest.TestCase):
                               timeout=4 * PATIENCE_S, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def expect(self, tests: list[dict[str, Any]]) -> None:
+    def expect(self, tests: list[dict[str, Any]], interval: str = "1m") -> None:
         file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "tests.json"
-        file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": "1m",
+        file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": interval,
                                     "tests": tests}))
         self.promtool("test", "rules", file)

@@ -11,8 +11,8 @@ import threading
 import unittest
 from pathlib import Path
 
-from alert_model import (DAY_S, MINUTES, PAXOS, PBFT, SINGLE, Model, PromtoolCase, address_of, clock,
-                         flat_pbft, name_of, rising, selector)
+from alert_model import (DAY_S, MINUTES, PAXOS, PBFT, SINGLE, TRUSTED, Model, PromtoolCase,
+                         address_of, clock, flat_pbft, name_of, rising, selector)
 from cluster_case import wait_for
 from demolib.cluster import die_with_parent, free_ports
 from monitored_case import RULES, SHIPPED, fetch
@@ -200,6 +200,32 @@ def clock_cases():
         "1.0", lag, 99), ["ClockOff 1.0"]
 
 
+def snapshot_cases():
+    """These last 42 hours, and only the alert about snapshots is listed."""
+    def taken(hours_ago, model=None, servers=None):
+        model = (model or Model([PBFT], quorum=1)).slowed(180)
+        return model.set(servers or model.servers, "last_snapshot_seconds",
+                         int((3 * MINUTES - hours_ago) * 3600))
+
+    old = ["SnapshotOld x"]
+    yield "a recent one", taken(35), []
+    yield "an old one", taken(37), old
+    yield "none for long", Model().slowed(180), old
+    yield "none in a new cluster", Model([SINGLE], quorum=1).slowed(180).set(
+        "0.0", "last_snapshot_seconds", "_x3 0x11"), []
+    yield "a clock that is a little fast", taken(-0.5), []
+    yield "a time in the future", taken(-2), old
+    yield "executors report it", taken(37, Model([TRUSTED], quorum=1), "0.3 0.4 0.5"), old
+    yield "a Paxos server lags", taken(37, taken(1, Model([PAXOS], quorum=1)), "0.0"), []
+    yield "one lags and one lies", taken(37, taken(1), "0.0 0.1"), []
+    yield "only a liar answers", taken(37).down("0.1 0.2 0.3"), []
+    yield "one site denies it", taken(37, taken(1, flat_pbft()), "0.0"), []
+    yield "one site claims it", taken(1, taken(37, flat_pbft()), "0.0"), old
+    for value in 0, 1, 41 * 3600, "Inf " * 15, "NaN " * 15:
+        yield f"a liar raises it with {value}", taken(1).lie("0.0", value), []
+        yield f"a liar silences it with {value}", taken(37).lie("0.0", value).down("0.1"), old
+
+
 def cases():
     return [*availability_cases(), *change_cases(), *integrity_cases(), *resource_cases(),
             *clock_cases()]
@@ -222,7 +248,7 @@ class AlertRules(PromtoolCase):
 
     def test_every_alert_has_a_case_and_is_in_the_manual(self):
         alerts = set(re.findall(r"alert: Steward(\w+)", RULES.read_text()))
-        self.assertEqual({one.split()[0] for _, _, fired in (*cases(), *wait_cases())
+        self.assertEqual({one.split()[0] for _, _, fired in (*cases(), *wait_cases(), *snapshot_cases())
                           for one in fired}, alerts)
         manual = (SHIPPED.parents[1] / "docs" / "reference" / "alerts.md").read_text()
         self.assertEqual(set(re.findall(r"`Steward(\w+)`", manual)), alerts)
@@ -233,6 +259,10 @@ class AlertRules(PromtoolCase):
     def test_each_wait_has_its_alert(self):
         waits = 'alertname=~"Steward(.*Await.*|SiteLostState|ClusterStopped|ServerOutvoted)"'
         self.expect([promtool_case(*case, among=waits) for case in wait_cases()])
+
+    def test_the_age_of_the_last_snapshot_rests_on_correct_servers(self):
+        self.expect([promtool_case(*case, among='alertname="StewardSnapshotOld"')
+                     for case in snapshot_cases()], interval="3h")
 
     def test_a_byzantine_server_raises_alerts_only_about_itself(self):
         self.expect([promtool_case(f"{liar} says {values}", Model().lie(liar, values), [],

@@ -69,6 +69,12 @@ inline constexpr metrics::Gauge kStored{{
 inline constexpr metrics::Gauge kStoredLimit{{
     "stored_limit", kBytes, "",
     "The most that clients may store (maxmemory), or 0 if there is no limit."}};
+inline constexpr metrics::Gauge kLastSnapshot{{
+    "last_snapshot", kMilliseconds, "",
+    "When the last complete snapshot began, in Unix time by its taker's clock, or 0 if none has."}};
+inline constexpr metrics::Gauge kPendingActions{{
+    "pending_actions", kObjects, "",
+    "The actions that wait for the approval of further operators."}};
 inline constexpr metrics::Gauge kClock{{
     "clock", kMilliseconds, "",
     "This server's time of day when it last updated its metrics, in Unix time."}};

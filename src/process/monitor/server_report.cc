@@ -244,6 +244,8 @@ void add_state(const StatusReply& status, Samples& samples) {
   samples.add(counters::kKeys, status.keys());
   samples.add(counters::kStored, status.stored_bytes());
   samples.add(counters::kStoredLimit, status.max_stored_bytes());
+  samples.add(counters::kLastSnapshot, status.snapshot_ms());
+  samples.add(counters::kPendingActions, status.open_actions());
   if (!status.state_digest().empty()) {
     samples.add(counters::kStateDigest, number_of(status.state_digest()));
   }

@@ -82,6 +82,18 @@ TEST_F(ServerReport, AClockIsExportedInSecondsIfTheServerHasOne) {
   EXPECT_TRUE(exports("\nsteward_agreed_time_lag_seconds 2.5"));
 }
 
+TEST_F(ServerReport, OnlyAHolderOfTheStateExportsTheLastSnapshotAndThePendingActions) {
+  become({2, 0}, {});
+  EXPECT_FALSE(exports("steward_last_snapshot_seconds"));
+  EXPECT_FALSE(exports("steward_pending_actions"));
+  become({2, 3}, {});
+  EXPECT_TRUE(exports("\nsteward_last_snapshot_seconds 0\n"));
+  status_.set_snapshot_ms(1'800'000'012'500);
+  status_.set_open_actions(2);
+  EXPECT_TRUE(exports("\nsteward_last_snapshot_seconds 1800000012.5"));
+  EXPECT_TRUE(exports("\nsteward_pending_actions 2\n"));
+}
+
 TEST_F(ServerReport, APeerWithAnotherClusterFileDoesNotCount) {
   become({0, 0}, {{0, 1}, {0, 2}, {0, 3}, {1, 0}, {1, 1}});
   status_.mutable_peers(0)->add_differs("checkpoint_interval");
