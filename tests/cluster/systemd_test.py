@@ -1,17 +1,23 @@
-"""What processes tell systemd and its journal, `steward ready`, and keys that a group may access."""
+"""What processes tell systemd and its journal, `steward ready`, keys that a group may access, and
+the unit that takes snapshots."""
 
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
+import time
 import unittest
+from pathlib import Path
 
 from changing_cluster import ChangingCluster
 from cluster_case import PATIENCE_S, ClusterCase, wait_for
 from demolib.cluster import free_ports
 from fake_systemd import Unit
+from monitored_case import HttpCase
 
+UNITS = Path(__file__).resolve().parents[2] / "packaging/systemd"
 NAME = r"amsterdam-[0-9a-f]{8}"
 
 
@@ -170,6 +176,52 @@ class GroupKeys(UnitCase):
         cluster.stop_server(0, 0)
         cluster.start_server(0, 0, ["env", "STEWARD_GROUP_KEYS=1", *program])
         self.wait_equal()
+
+
+class Backup(HttpCase):
+    sites = 1
+
+    @classmethod
+    def start(cls):
+        shutil.rmtree(cls.cluster.keys)
+        cls.cluster.make_keys("--auditor=vault")
+        super().start()
+
+    def run_unit(self, options=""):
+        """Runs the unit's command with the test's directory in place of its two folders."""
+        unit = (UNITS / "steward-backup@.service").read_text().replace("\\\n", "")
+        command = re.search(r"(?m)^ExecStart=(.*)", unit)[1].replace("%i", "vault")
+        for old, new in (("%%", "%"), ("$$", "$"), ("/etc/steward/cluster.toml", self.cluster.file),
+                         ("/var/lib/steward", self.directory)):
+            command = command.replace(old, str(new))
+        path = f"{Path(self.cluster.steward).parent}:{os.defpath}"
+        return subprocess.run(shlex.split(command), env={"PATH": path, "OPTIONS": options},
+                              capture_output=True, text=True, timeout=2 * PATIENCE_S)
+
+    def test_the_unit_takes_a_dated_snapshot_whose_time_the_servers_export(self):
+        snapshots = self.directory / "backup-vault/snapshots"
+        shutil.copytree(self.cluster.folder("client-vault"), snapshots.with_name("keys"))
+        snapshots.mkdir()
+        self.write(1)
+        self.assertNotEqual(self.run_unit("--site nowhere").returncode, 0)
+        self.assertEqual(self.value("0.0", "steward_last_snapshot_seconds"), 0)
+        before = time.time()
+        done = self.run_unit()
+        self.assertEqual(done.returncode, 0, done.stderr)
+        taken = wait_for("the time is exported",
+                         lambda: self.value("0.0", "steward_last_snapshot_seconds"))
+        self.assertTrue(int(before) <= taken <= time.time(), taken)
+        (snapshot,) = snapshots.iterdir()
+        self.assertRegex(snapshot.name, r"^\d{8}T\d{6}Z$")
+        self.assertIn("is intact", self.cluster.run_as("vault", "backup", "--verify", snapshot))
+
+    @unittest.skipUnless(shutil.which("systemd-analyze"), "systemd is not installed")
+    def test_systemd_accepts_the_units(self):
+        done = subprocess.run(["systemd-analyze", "verify", "--man=no", "steward-backup@vault.service",
+                               "steward-backup@vault.timer"], capture_output=True, text=True,
+                              env={**os.environ, "SYSTEMD_UNIT_PATH": f"{UNITS}:"}, timeout=PATIENCE_S)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("steward", done.stderr)
 
 
 class Removal(UnitCase):
