@@ -95,8 +95,8 @@ std::optional<UnixMs> ClockReporter::due_at(UnixMs clock) const {
       !is_relied_on && rest_ > kPatience && !awaits_report() && since_tick_ < 2 * kPatience;
   if (leaves_tick) probe<"server with a slow report leaves the tick to others">();
   // A faulty server can help to advance the time, and never settle it.
-  if (deadlines != nullptr && !leaves_tick && !has_just_reported && execution_.clock().ticks() &&
-      execution_.clock().needs_stamp_of(key_)) {
+  if (!leaves_tick && !has_just_reported && execution_.clock().ticks() &&
+      execution_.clock().needs_stamp_of(key_) && execution_.service().built_in().next_expiry(0)) {
     probe<"clock reported to settle the time">();
     return clock;
   }

@@ -298,10 +298,14 @@ void KvStore::advance_time(TimeStep step) {
 }
 
 std::optional<UnixMs> KvStore::next_expiry(UnixMs after) const {
-  const auto of_keys =
-      keys().has_deadlines() ? keys().deadlines().next_expiry(after) : std::nullopt;
-  const auto sweep = next_sweep();
-  return sweep > after && (!of_keys || sweep < of_keys) ? sweep : of_keys;
+  auto next = keys().has_deadlines() ? keys().deadlines().next_expiry(after) : std::nullopt;
+  const auto consider = [&](std::optional<UnixMs> time) {
+    if (time > after && (!next || time < next)) next = time;
+  };
+  consider(next_sweep());
+  if (!keys().keeps_history()) return next;
+  for (const KeptPrefix& kept : keys().history().table().prefixes()) consider(kept.trim_at_ms());
+  return next;
 }
 
 std::vector<audit::Expired> KvStore::take_expired(std::size_t most) {
