@@ -91,6 +91,8 @@ steward_test(cli
     founding/founding_round.cc founding/founding_round_test.cc
     status/build_status.cc status/build_status_test.cc status/wide_links.cc status/wide_links_test.cc
     cluster/lead_target.cc cluster/lead_target_test.cc
+    actions/action_text.cc actions/action_text_test.cc client/value_text.cc
+    cluster/single_points.cc cluster/single_points_test.cc
   DEPS steward_process steward_wire steward_config steward_accountability_files steward_archive
   steward_service fmt::fmt HEADERS wire JOINED)
 if(STEWARD_TESTS)

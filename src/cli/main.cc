@@ -77,10 +77,10 @@ int main(int argc, char** argv) {
     steward::cli::add_import(program, exit_code);
     steward::cli::add_prove(program, exit_code);
     steward::cli::add_verify(program, exit_code);
-    program.begin_group("to simulate and analyse");
+    steward::cli::add_graph(program, exit_code);
+    program.begin_group("to simulate it");
     steward::cli::add_sim(program, exit_code);
     steward::cli::add_measure(program, exit_code);
-    steward::cli::add_graph(program, exit_code);
   };
   try {
     const steward::process::Program program{"steward", kDescription, add_verbs, labels()};

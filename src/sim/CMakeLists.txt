@@ -9,7 +9,7 @@ steward_library(sim
     checks/liveness.cc cluster/machine.cc measurement.cc checks/naive_account.cc cluster/network.cc
     cluster/reception.cc workloads/reconfigurer.cc checks/reference.cc workloads/restored_start.cc
     workloads/approvers.cc workloads/prover.cc workloads/roving_operator.cc
-    workloads/site_clients_requests.cc
+    workloads/user_requests.cc
     run.cc seeds.cc shorten.cc checks/site_checker.cc workloads/site_clients.cc
     workloads/client_setup.cc
     attacks/steady_attack.cc checks/steward_words.cc story.cc swarm.cc cluster/testbed.cc world.cc

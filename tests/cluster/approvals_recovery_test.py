@@ -183,7 +183,7 @@ class Restore(ApprovalsCase):
             cluster.run(SECOND, "restore", "snapshot")
             self.assertEqual(cluster.call("APPEND", "door", "!"), 7)
 
-    def test_only_approvers_continue_or_cancel_alone(self):
+    def test_any_operator_continues_but_none_cancels_alone(self):
         large = {f"large:{n}": random.Random(n).randbytes(400_000) for n in range(20)}
         (snapshot,) = self.snapshots(large)
         cluster = self.new_cluster()
@@ -204,15 +204,15 @@ class Restore(ApprovalsCase):
         self.assertFalse(is_under_way())
 
         begin()
-        cluster.run(FIRST, "restore", "--cancel")
+        cluster.run(FIRST, "restore", "--cancel", code=PENDING)
+        cluster.run(SECOND, "restore", "--cancel")
         self.assertFalse(is_under_way())
 
         begin()
         cluster.kill_server(0, 0)
         cluster.start_server(0, 0)
         wait_for("the server is back in the restore", is_under_way)
-        cluster.run(THIRD, "restore", snapshot, code=PENDING)
-        self.assertIn("continuing an interrupted restore", cluster.say(FIRST, "restore", snapshot))
+        self.assertIn("continuing an interrupted restore", cluster.say(THIRD, "restore", snapshot))
         self.assertEqual(cluster.call("DBSIZE"), len(large))
 
 

@@ -128,18 +128,18 @@ class Actions(OneServer):
                 cluster.run(THIRD, *command)
                 self.assertEqual(cluster.entries()[-1]["digest"], name)
 
-    def test_the_same_run_command_approves(self):
-        self.cluster.propose("run", "--", "SET", "door", "open")
-        self.cluster.run(SECOND, "run", "--", "SET", "door", "open")
-        self.assertEqual(self.cluster.call("GET", "door"), b"open")
-
-    def test_the_same_password_approves(self):
-        command = ("acl set", "--user=ann", "--", "on", ">a long password")
+    def test_a_repeated_run_command_says_that_it_is_a_new_action(self):
+        command = ("run", "--", "SET", "door", "open")
         self.cluster.propose(*command)
+        self.assertIn("this is a new action", self.cluster.say(SECOND, *command, code=PENDING))
+        self.assertEqual(len(self.cluster.pending()), 2)
+
+    def test_an_approver_is_warned_of_a_password(self):
+        name = self.cluster.propose("acl set", "--user=ann", "--", "on", ">a long password")
         listed = self.shows("approve")
         self.assertIn("may know the password", listed)
         self.assertNotIn("a long password", listed)
-        self.cluster.run(SECOND, *command)
+        self.cluster.run(SECOND, "approve", name)
         self.assertEqual(self.cluster.call("AUTH", "ann", "a long password"), b"OK")
 
     def test_withdrawn_replaced_and_lapsed_actions_never_run(self):
@@ -223,9 +223,19 @@ class Graph(OneServer):
         self.assertIn("an adoption erases", said)
         self.assertEqual(len(cluster.entries()), 4)
 
-    def test_the_approver_of_a_regeneration_learns_what_to_adopt(self):
+    def test_an_approved_regeneration_says_what_to_adopt(self):
         self.cluster.agree("graph mark", 0)
-        self.assertRegex(self.cluster.agree("graph regenerate"), r"steward graph adopt \w{64}")
+        self.cluster.agree("graph regenerate")
+        self.assertRegex(self.cluster.say(FIRST, "graph regenerate"), r"steward graph adopt \w{64}")
+
+    def test_a_repeated_command_goes_on_with_its_next_mark(self):
+        self.cluster.call("SET", "window", "open")
+        command = ("graph mark", 0, 1)
+        self.assertIn("only mark 1 of 2", self.cluster.say(FIRST, *command, code=PENDING))
+        self.cluster.run(SECOND, *command, code=PENDING)
+        self.cluster.run(FIRST, *command)
+        self.assertEqual([one["text"] for one in self.cluster.entries()[-2:]],
+                         ["steward graph mark 0", "steward graph mark 1"])
 
     def test_a_key_that_an_operator_may_not_read_is_not_called_unwritten(self):
         for verb in "graph explain", "graph mark":
@@ -353,7 +363,7 @@ class LogOfOneOperator(OneServer):
                          [("3", FIRST), ("4", f"{FIRST} and {SECOND}")])
 
     def test_it_has_every_admin_command(self):
-        for command in (("scripts", "--allow=all"), ("budget", 2), ("events", "KEA"),
+        for command in (("scripts", "--allow=all"), ("budget", 2),
                         ("maxmemory", "--message-log=1MiB"), ("acl set", "--user=ann", "--", "on"),
                         ("acl delete", "--user=ann"), ("history add", "door"),
                         ("history remove", "door"), ("graph mark", 0), ("graph regenerate",)):
@@ -362,9 +372,9 @@ class LogOfOneOperator(OneServer):
                 self.cluster.run(FIRST, *command)
                 self.assertEqual([one["verified"] for one in self.cluster.entries()[before:]], [True])
 
-    def test_it_has_a_command_that_has_failed(self):
-        self.cluster.run(FIRST, "history remove", "none:", code=REFUSED)
-        self.assertIn("It has failed: ERR no history", self.shows("log"))
+    def test_it_has_an_action_that_has_failed(self):
+        self.cluster.run(FIRST, "run", "--", "INCR", "door", code=REFUSED)
+        self.assertIn("It has failed: ERR", self.shows("log"))
 
     def test_it_has_what_an_operator_runs(self):
         self.assertIn("closed", self.cluster.say(FIRST, "run", "--", "GETSET", "door", "open"))

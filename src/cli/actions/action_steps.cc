@@ -7,18 +7,22 @@
 
 #include "cli/client/presentable.h"
 #include "process/output.h"
+#include "wire/limits.h"
 #include "wire/signing.h"
 
 namespace steward::cli {
 namespace {
+
+// The rest of an update is for the signatures and the session.
+constexpr std::size_t kLargestAction = limits::kMaxUpdateBytes - 1024;
 
 Error still_pending(const SiteClient& client, const Bytes& encoded, const wire::ActionResult& now) {
   const auto open =
       std::ranges::find(now.open(), crypto::sha256(encoded).str(), &wire::OpenAction::digest);
   wire::Action action;
   const bool loads = action.ParseFromString(encoded) && action.has_restore();
-  const std::string next = loads ? "the same `steward restore` command"
-                                 : "`steward approve " + action_name(encoded) + "`";
+  const std::string next =
+      loads ? "this same command" : "`steward approve " + action_name(encoded) + "`";
   return {ErrorCode::kUnhealthy,
           fmt::format("the action is pending, with {} of {} approvals. The next operator runs {}",
                       open == now.open().end() ? 0 : open->signers_size(),
@@ -29,6 +33,9 @@ Error still_pending(const SiteClient& client, const Bytes& encoded, const wire::
 
 Result<wire::ActionResult> take_action_step(SiteClient& client, const wire::ActionStep& step) {
   const bool only_asks = !step.has_approve() && !step.has_withdraws();
+  if (step.approve().action().size() > kLargestAction) {
+    return Error{ErrorCode::kTooLarge, "the action is too large: it may have at most 2,047 KiB"};
+  }
   const auto answer = client.act(step.SerializeAsString(), only_asks);
   if (!answer && only_asks) return answer.error();
   if (!answer) {
@@ -68,7 +75,17 @@ Result<Bytes> propose_action(SiteClient& client, wire::Action effect) {
   if (!before) return before.error();
   effect.set_epoch_id(before->epoch_id());
   effect.set_serial(before->serial() + 1);
-  return approve_action(client, effect.SerializeAsString(), *before);
+  const Bytes encoded = effect.SerializeAsString();
+  const auto is_of_others = [&client](const wire::OpenAction& open) {
+    return !std::ranges::contains(open.signers(), client.signer().public_key());
+  };
+  if (std::ranges::any_of(before->open(), is_of_others) &&
+      !std::ranges::contains(before->open(), crypto::sha256(encoded).str(),
+                             &wire::OpenAction::digest)) {
+    process::remark(
+        "note: this is a new action, and approves none of those that `steward approve` lists\n");
+  }
+  return approve_action(client, encoded, *before);
 }
 
 Result<Bytes> propose_payload(SiteClient& client, Bytes payload) {

@@ -15,6 +15,12 @@ inline constexpr const char* kRemedyForJointOperator =
 // An operator can replace its action at any time, so a name is a whole digest.
 inline std::string action_name(BytesView encoded) { return crypto::sha256(encoded).hex(); }
 
+// It adds this advice to the error of a pending action, for a command that has more to do.
+inline Error with_sequel(Error error, const std::string& advice) {
+  if (error.code == ErrorCode::kUnhealthy) error.message += ". " + advice;
+  return error;
+}
+
 // A refusal is an error.
 Result<wire::ActionResult> take_action_step(SiteClient& client, const wire::ActionStep& step = {});
 

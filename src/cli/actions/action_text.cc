@@ -182,7 +182,7 @@ ActionText show_graph_order(const audit::Order& order, audit::Order& shown,
   shown.mutable_adopt()->set_upto(order.adopt().upto());
   shown.mutable_adopt()->set_digest(order.adopt().digest());
   out.text += fmt::format("\nof the updates before {}", order.adopt().upto());
-  out.warning = "an adoption erases the writes that the marks taint: see `steward graph status`";
+  out.warning = "an adoption erases the writes that the marks taint: see `steward graph affected`";
   return out;
 }
 

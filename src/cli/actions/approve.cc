@@ -33,8 +33,9 @@ constexpr const char* kApproveHelp =
 
 constexpr const char* kRunHelp =
     "Run one Redis command as an operator.\n"
-    "Where several operators are required, it becomes an action, which no rule limits\n"
-    "once they have approved it. The last of them sees the reply. For example:\n"
+    "It is an action, so `steward log` shows it with its arguments. Where several\n"
+    "operators are required, no rule limits it once they have approved it, and the\n"
+    "last of them sees the reply. For example:\n"
     "  steward run -- SET limit 7";
 
 struct ActionFlags {
@@ -98,7 +99,7 @@ Status list_actions(SiteClient& client) {
 // It prints the reply if the payload has a command.
 Status report_store_result(const Bytes& payload, const Bytes& result, bool is_tracked) {
   if (const Bytes error = audit::first_error_in(payload, result); !error.empty()) {
-    return bad_input("the servers answer: " + escape_unreadable(error));
+    return bad_input("the action was executed, and has failed: " + escape_unreadable(error));
   }
   const auto response = kv::response_in(result, is_tracked);
   if (response && response->values_size() == 1) fmt::print("{}\n", value_text(response->values(0)));
@@ -219,8 +220,7 @@ Status run_as_operator(const ActionFlags& flags) {
   if (!payload) return payload.error();
   const auto client = SiteClient::open_across_sites(flags.client);
   if (!client) return client.error();
-  const auto result = (*client)->needs_approval() ? propose_payload(**client, *payload)
-                                                  : (*client)->submit(*payload);
+  const auto result = propose_payload(**client, *payload);
   if (!result) return result.error();
   if (flags.payload_file.empty()) return report_store_result(*payload, *result, is_tracked);
   fmt::print("{}\n", in_quotes(*result));

@@ -49,8 +49,9 @@ class Backup {
     kv::Request request;
     add_command(request, {"DBSIZE"});
     const auto response = ask_one(request, ordered);
-    if (!response) return response.error();
-    return response->values(0).integer();
+    if (response) return response->values(0).integer();
+    const Status allowed = response.error().message.contains("NOPERM") ? check_rule() : Status();
+    return allowed ? response.error() : allowed.error();
   }
 
   // How many keys were written.
@@ -356,9 +357,10 @@ constexpr const char* kBackupHelp =
     "have every write that was acknowledged before the start. Otherwise the command\n"
     "fails, unless you ask for less with --allow-stale, --key-by-key or --data. If a\n"
     "site orders nothing for 20 s, it tries the other sites.\n"
-    "One moment needs an operator's key. For Redis commands, the command first fetches\n"
-    "one state into a temporary file beside FILE, or without --out in $TMPDIR or\n"
-    "/var/tmp. If the client's key has a rule (`steward acl`), that must let it read\n"
+    "One moment needs the key of an auditor, or of an operator who may read the data.\n"
+    "For Redis commands, the command first fetches one state into a temporary file\n"
+    "beside FILE, or without --out in $TMPDIR or /var/tmp.\n"
+    "If the client's key has a rule (`steward acl`), that must let it read\n"
     "all keys. Only a snapshot includes the rules and the history of keys.";
 
 }  // namespace

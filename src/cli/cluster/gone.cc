@@ -61,9 +61,10 @@ class GoneCommand {
     if (const auto needed = epoch_.keys->operators_needed; needed > 1 && !missed.empty()) {
       return Error{
           ErrorCode::kUnhealthy,
-          fmt::format("{} still wait, until {} operators have run this command. A server that "
-                      "restarts forgets their statements",
-                      process::labels_of(epoch_, missed), needed)};
+          fmt::format(
+              "the wait of {} goes on until {} operators have run this command. A server that "
+              "restarts forgets their statements",
+              process::labels_of(epoch_, missed), needed)};
     }
     for (const ServerId id : waiting) {
       if (!after->contains(id)) missed.insert(id);

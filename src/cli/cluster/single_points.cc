@@ -30,14 +30,15 @@ void add_risky_keys(const crypto::KeyDirectory& keys, const kv::RuleSet& rules,
   PointNames operators;
   PointNames unlimited;
   PointNames writers;
+  const auto& limits = rules.clients();
   for (std::size_t i = 0; i < keys.clients.size(); ++i) {
     const Bytes& key = keys.clients[i];
     const std::string name = keys.client_name(i);
-    const auto own = std::ranges::find(rules.clients(), name, &kv::NamedRule::name);
+    const auto own = std::ranges::find(limits, name, &kv::NamedRule::name);
     if (keys.is_reader(key) || keys.is_auditor(key)) continue;
     if (keys.is_operator(key) && !keys.needs_approval(key)) {
       operators.push_back(name);
-    } else if (own == rules.clients().end()) {
+    } else if (own == limits.end()) {
       if (!keys.is_operator(key)) unlimited.push_back(name);
     } else if (may_write(own->rule())) {
       writers.push_back(name);
@@ -46,7 +47,7 @@ void add_risky_keys(const crypto::KeyDirectory& keys, const kv::RuleSet& rules,
   add_point(
       points,
       "Each of the operators' keys ({}) can change all data, rules and members. To require two "
-      "people, run `steward cluster set operators_needed=2`.",
+      "people, give each a key, and run `steward cluster set operators_needed=2`.",
       operators);
   add_point(points,
             "Each client key without a rule ({}) can change all data. Confine it with `steward acl "

@@ -148,10 +148,14 @@ class FoundingRun {
       process::remark("waiting for server {}, which {}\n", epoch().member(id).label(), reason);
     }
     if (is_late) {
-      return Error{ErrorCode::kUnhealthy,
-                   fmt::format("the founding is not finished, because it waits for {}: make sure "
-                               "that they run, and repeat `steward cluster found`; {}",
-                               name("missing", awaited), wire::kFoundingAdvice)};
+      return Error{
+          ErrorCode::kUnhealthy,
+          fmt::format(
+              "the founding is not finished, because it waits for {}: make sure "
+              "that they run, and {} `steward cluster found`; {}",
+              name("missing", awaited),
+              epoch().keys->operators_needed == 1 ? "repeat" : "have each required operator run",
+              wire::kFoundingAdvice)};
     }
     std::this_thread::sleep_for(
         std::clamp(waited / 10, kShortestFoundingPause, kLongestFoundingPause));

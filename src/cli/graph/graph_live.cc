@@ -11,6 +11,7 @@
 #include "cli/client/operator_client.h"
 #include "cli/client/presentable.h"
 #include "cli/client/witnesses.h"
+#include "cli/graph/approved_marks.h"
 #include "cli/graph/graph.h"
 #include "cli/graph/graph_bad.h"
 #include "cli/graph/graph_start.h"
@@ -167,17 +168,20 @@ int run_mark_user(LiveGraph& live, const GraphLiveFlags& flags, bool withdraw) {
   const Status is_all = withdraw ? check_all_marks_listed(*now) : Status();
   int exit_code = is_all ? process::kExitOk : process::report(is_all.error());
   if (orders.empty()) return process::report(bad_input("no mark on this user is listed"));
-  for (const audit::Order& order : orders) {
+  for (std::size_t i = 0; i < orders.size(); ++i) {
+    const audit::Order& order = orders[i];
+    if (live.needs_approval() && is_in_force(order, *now)) continue;
     const auto answer = live.order(order);
     if (answer) {
       *now = answer->overview();
       continue;
     }
     const std::string who = live.client_name((withdraw ? order.withdraw() : order.mark()).client());
-    exit_code = process::report({answer.error().code, who + ": " + answer.error().message});
+    exit_code = process::report(
+        at_mark({answer.error().code, who + ": " + answer.error().message}, i, orders.size()));
     if (answer.error().code != ErrorCode::kBadInput) return exit_code;
   }
-  if (!withdraw && now->corrupt() == corrupt_before) {
+  if (!withdraw && now->corrupt() == (live.needs_approval() ? 0 : corrupt_before)) {
     process::remark("no further update has become corrupt: check the user's name\n");
   }
   print_limit_of(orders.front().mark(), *now, flags.user);
@@ -213,8 +217,10 @@ int run_mark(const GraphLiveFlags& flags, bool withdraw) {
     }
     audit::Order order;
     *(withdraw ? order.mutable_withdraw() : order.mutable_mark()) = std::move(*mark);
+    if ((*live)->needs_approval() && is_in_force(order, now) && check_all_marks_listed(now))
+      continue;
     auto answer = (*live)->order(order);
-    if (!answer) return process::report(answer.error());
+    if (!answer) return process::report(at_mark(answer.error(), i, all.size()));
     now = answer->overview();
     print_limit_of(order.mark(), now, text);
     const Status found = check_user(**live, flags.live.connection, order.mark(), now.told_apart());
@@ -392,7 +398,13 @@ int run_regenerate(const GraphLiveFlags& flags) {
   if (!before) return process::report(before.error());
   audit::Order order;
   order.set_regenerate(view_of(flags));
-  if (const auto answer = (*live)->order(order); !answer) return process::report(answer.error());
+  const bool is_approved =
+      (*live)->needs_approval() &&
+      std::ranges::contains(before->regenerated(), view_of(flags), &audit::Regenerated::view);
+  if (const auto answer = is_approved ? audit::Answer() : (*live)->order(order); !answer) {
+    return process::report(
+        with_sequel(answer.error(), "Repeat this command then to see the digest"));
+  }
   const auto made = wait_for_view(**live, view_of(flags));
   if (!made) return process::report(made.error());
   have_others_make_it(flags, (*live)->sites());

@@ -124,6 +124,8 @@ Result<audit::Answer> LiveGraph::order(const audit::Order& order) {
   return error;
 }
 
+bool LiveGraph::needs_approval() const { return impl_->client_->needs_approval(); }
+
 // The answer to every read has this count, whatever the key.
 Result<std::uint64_t> LiveGraph::adoptions() {
   const auto response = impl_->read("");
@@ -134,6 +136,11 @@ Result<std::uint64_t> LiveGraph::adoptions() {
 Result<std::uint64_t> LiveGraph::writer_of(const std::string& key) {
   const auto response = impl_->read(key);
   if (!response) return response.error();
+  kv::Response read;
+  if (read.ParseFromString(response->service()) && !read.refusals().empty()) {
+    return bad_input("this client may not read the key " + kv::shown_key(key) +
+                     ": see `steward acl list`");
+  }
   // GET fails on a collection, but names the writers of all its members in ascending order. Among
   // them may be a gate, which stands for the pruned updates.
   for (int i = response->read_size() - 1; i > 0; --i) {

@@ -28,6 +28,7 @@ class LiveGraph {
   Result<audit::Answer> ask(const audit::Question& question);
   Result<audit::Overview> overview();
   Result<audit::Answer> order(const audit::Order& order);
+  bool needs_approval() const;  // Then each order is an action of its own.
   // How many regenerated states have been adopted.
   Result<std::uint64_t> adoptions();
   // The update that wrote this key last.

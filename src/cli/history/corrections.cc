@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "cli/actions/action_steps.h"
 #include "cli/history/history_text.h"
 #include "common/wall_clock.h"
 #include "process/options.h"
@@ -161,6 +162,9 @@ Result<int> redact_entries(StoreClient& store, const Bytes& key,
     if (parts.size() < kv::kMaxRedactedAtOnce) return true;
     send();
     if (sent) process::remark("redacted so far: {} entries\n", redacted);
+    if (!sent)
+      sent = with_sequel(sent.error(),
+                         "It covers only some entries, so repeat this command afterwards");
     return sent.ok();
   });
   if (read && !parts.empty()) send();
@@ -178,7 +182,11 @@ Result<std::string> revert_change(StoreClient& store, const Reversal& reversal) 
   const auto command = command_that_reverts(store, reversal, *change, *current);
   if (!command) return command.error();
   const auto reply = store.order(*command);
-  if (!reply) return reply.error();
+  if (!reply) {
+    return with_sequel(
+        reply.error(),
+        "All operators and auditors can see the value in it, and the log will keep it");
+  }
   const std::string key = kv::shown_key(reversal.key);
   if (reply->has_simple() || reply->integer() == 1) {
     return fmt::format("{} is again as it was before {}.\n", key, change->revision.text());
@@ -211,7 +219,8 @@ Result<std::string> redact_value(StoreClient& store, const Bytes& key,
     return std::string("The history of the key holds no value and no argument.\n");
   }
   return fmt::format(
-      "{} {} of {} {} redacted. Snapshots, the Accountability Graph and the servers' disks may "
+      "{} {} of {} {} redacted. Snapshots, the Accountability Graph, the log of actions and the "
+      "servers' disks may "
       "still hold copies, so replace a secret that was exposed.\n",
       *redacted, *redacted == 1 ? "entry" : "entries", kv::shown_key(key),
       *redacted == 1 ? "is" : "are");

@@ -296,7 +296,7 @@ void add_history(process::Verb app, int& exit_code) {
       "  steward history show config:limit       prints who has changed one, and how\n"
       "  steward history revert config:limit     undoes its last change\n"
       "Redis clients read a history with HISTORY KEY, or as the stream __history__:PREFIX.\n"
-      "Only an operator can use add, set, remove, list and redact.");
+      "Only an operator can use add, set, remove and redact, and an auditor can list.");
   history.require_subcommand();
   const HistoryVerbs verbs(history, exit_code);
   verbs.add_those_on_prefixes();

@@ -19,6 +19,7 @@
 #include "process/output.h"
 #include "protocol/epochs/proof.h"
 #include "service/access/rule_table.h"
+#include "service/commands/command_table.h"
 #include "service/exchange/exchange.h"
 #include "wire/signing.h"
 
@@ -42,6 +43,11 @@ ByteList read_named_by(const std::vector<std::string>& words) {
   if (words.size() == 1) command.Add("GET");
   command.Add(words.begin(), words.end());
   return command;
+}
+
+bool is_same_command(const ByteList& one, const ByteList& other) {
+  return !one.empty() && kv::lower_case(one[0]) == kv::lower_case(other[0]) &&
+         std::equal(one.begin() + 1, one.end(), other.begin() + 1, other.end());
 }
 
 // A correct server has signed the claim, so it is well formed.
@@ -122,7 +128,7 @@ Status check_proof(BytesView text, const epochs::Chain& known, const ProofFlags&
   if (!claim) return claim.error();
   if (claim->nonce != flags.nonce)
     return bad_input("it has another nonce, so it may be an old one");
-  if (!flags.read.empty() && !std::ranges::equal(claim->command, read_named_by(flags.read))) {
+  if (!flags.read.empty() && !is_same_command(claim->command, read_named_by(flags.read))) {
     return bad_input("it is about another command: " + words_text(claim->command));
   }
   print_meaning(*claim, *signers, known.current());

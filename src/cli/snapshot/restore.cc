@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <memory>
+#include <vector>
 
 #include "cli/actions/action_steps.h"
 #include "cli/client/own_rule.h"
@@ -95,23 +95,32 @@ class StepSender {
     return {};
   }
 
-  // The digest in the last step covers all others, so the operators approve that step's end.
-  Status get_approval(wire::RestoreEnd end) {
+  // `digests` are those of all steps but the last, whose end has yet to say whose rules to keep.
+  Status get_approval(std::vector<crypto::Digest> digests, wire::RestoreStep last) {
     const auto now = order_restore_step(client_, question());
     if (!now) return now.error();
-    if (Status confirmed = plan_.access.confirm(*now, end); !confirmed) return confirmed;
+    if (now->phase() == RestoreProgress::DONE && now->id() == id_ && !now->is_used()) {
+      progress_ = *now;  // Another operator has finished it meanwhile.
+      return {};
+    }
+    if (Status confirmed = plan_.access.confirm(*now, *last.mutable_end()); !confirmed)
+      return confirmed;
+    digests.push_back(state::digest_of_step(std::move(last)));
+    links_.resize(digests.size() + 1);
+    for (std::size_t i = digests.size(); i-- > 0;)
+      links_[i] = state::link_to(digests[i], links_[i + 1]);
+    if (now->approved() == links_.front()) return {};
+    progress_.Clear();  // Another approval begins the restore again.
     wire::RestoreStep step;
-    step.set_id(id_);
-    *step.mutable_end() = std::move(end);
-    const bool is_approved = now->approved() == step.SerializeAsString() &&
-                             std::ranges::contains(now->approvers(), client_.signer().public_key());
-    return is_approved ? Status() : have_restore_approved(client_, step);
+    step.set_link(links_.front());
+    return have_restore_approved(client_, step);
   }
 
   Status send(std::deque<wire::RestoreStep> steps) {
     for (wire::RestoreStep& step : steps) {
       if (step.number() < next()) continue;
       if (Status confirmed = confirm_if_last(step); !confirmed) return confirmed;
+      if (!links_.empty()) step.set_link(links_.at(step.number() + 1));
       if (Status sent = order(step); !sent) return sent;
       if (has_ended()) {
         return bad_input(
@@ -179,6 +188,7 @@ class StepSender {
   const Bytes id_;
   RestorePlan& plan_;
   RestoreProgress progress_;
+  std::vector<Bytes> links_;  // to each step, if the restore needs approval
 };
 
 Status check_accountability(const Snapshot& snapshot, const ClusterConfig& config) {
@@ -206,32 +216,33 @@ state::RestoreSteps steps_of(const Snapshot& snapshot) {
   return {snapshot.certificate.digest, Bytes(hash_key.begin(), hash_key.end()), kRestoreStepBytes};
 }
 
-Result<wire::RestoreEnd> end_of_steps(const Snapshot& snapshot) {
+Status have_steps_approved(const Snapshot& snapshot, StepSender& sender) {
   state::RestoreSteps steps = steps_of(snapshot);
-  const auto discard = [&steps] {
-    (void)steps.take();
+  std::vector<crypto::Digest> digests;
+  const auto hash = [&] {
+    for (wire::RestoreStep& step : steps.take())
+      digests.push_back(state::digest_of_step(std::move(step)));
     return Status();
   };
-  if (Status read = snapshot.read("hashing", steps.visitor(), discard); !read) return read.error();
+  if (Status read = snapshot.read("hashing", steps.visitor(), hash); !read) return read;
+  (void)hash();
   steps.finish();
-  return steps.take().back().end();
+  return sender.get_approval(std::move(digests), steps.take().front());
 }
 
 Status send_snapshot(const Snapshot& snapshot, RestorePlan& plan, SiteClient& client) {
   state::RestoreSteps steps = steps_of(snapshot);
   StepSender sender(client, steps.id(), plan);
   if (Status begun = sender.begin(snapshot.accountability.enabled); !begun) return begun;
+  if (client.needs_approval() && !sender.is_done()) {
+    if (Status approved = have_steps_approved(snapshot, sender); !approved) return approved;
+  }
   if (sender.is_done()) {
     process::remark(
         "an earlier run has finished this restore, so nothing changes now; `steward acl list` "
         "shows the access rules in force\n");
     sender.tell_settings();
     return {};
-  }
-  if (client.needs_approval()) {
-    const auto end = end_of_steps(snapshot);
-    if (!end) return end.error();
-    if (Status approved = sender.get_approval(*end); !approved) return approved;
   }
   const auto send = [&] { return sender.send(steps.take()); };
   if (Status sent = snapshot.read("restoring", steps.visitor(), send); !sent) return sent;
@@ -251,13 +262,11 @@ Status cancel_restore(const SiteClientOptions& options) {
   if (!client) return client.error();
   wire::RestoreStep step;
   step.set_cancels(true);
-  const auto progress = order_restore_step(**client, step);
-  // Whoever has approved a restore may cancel it alone.
-  const bool lacks_approval =
-      !progress && progress.error().code == ErrorCode::kBadInput && (*client)->needs_approval();
-  if (!progress && !lacks_approval) return progress.error();
-  if (Status done = lacks_approval ? have_restore_approved(**client, step) : Status(); !done)
-    return done;
+  if ((*client)->needs_approval()) {
+    if (Status approved = have_restore_approved(**client, step); !approved) return approved;
+  } else if (const auto progress = order_restore_step(**client, step); !progress) {
+    return progress.error();
+  }
   fmt::print("No restore is under way now.\n");
   return {};
 }

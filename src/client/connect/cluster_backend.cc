@@ -7,11 +7,12 @@
 #include <chrono>
 #include <map>
 #include <memory>
-#include <random>
 #include <set>
 
 #include "client/cluster_options.h"
+#include "client/connect/backend_setup.h"
 #include "client/connect/counters.h"
+#include "client/connect/proved_answer.h"
 #include "client/epoch_watch.h"
 #include "client/timers.h"
 #include "common/log.h"
@@ -21,8 +22,6 @@
 #include "net/no_room.h"
 #include "protocol/epochs/disabled_clients.h"
 #include "protocol/epochs/peer_labels.h"
-#include "protocol/epochs/proof.h"
-#include "wire/claimed_result.h"
 #include "wire/founding_advice.h"
 #include "wire/pack.h"
 #include "wire/schema.h"
@@ -38,37 +37,6 @@ constexpr Duration kNoDeadline = std::chrono::years(100);
 
 Duration monotonic_time() {
   return std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
-}
-
-ClusterBackendOptions with_chain(ClusterBackendOptions options) {
-  if (!options.chain) options.chain.emplace(options.config, options.directory);
-  options.config.cross_site_answers |=
-      options.needs_several_sites && options.config.wide == WideProtocol::kPbft;
-  return options;
-}
-
-client::Options client_options(const ClusterBackendOptions& options, const Bytes& origin) {
-  client::Options out = client::options_for(options.config, options.site);
-  out.client = options.signer->public_key();
-  out.origin = origin;
-  out.read_receipt = client::receipt_reader(options.config, options.site, options.directory);
-  out.claim_signer = client::claim_checker(options.config, options.site, options.directory);
-  out.epoch_start = options.chain->current().initial_state().position();
-  out.epoch = options.chain->current().number;
-  out.max_outstanding += options.extra_requests;
-  out.sessions_apart = std::random_device()();
-  return out;
-}
-
-// A proof has the chain as it is now, because the client has checked the signatures under its keys.
-Answer answer_of(client::Completion completion, const epochs::Chain& chain) {
-  Answer answer{completion.sequence, std::move(completion.result).value()};
-  if (completion.signatures.empty()) return answer;
-  const BytesView claim = wire::ClaimedResult::decode(answer.result).value().claim;
-  answer.proof = epochs::Proof{chain.cluster_id(), chain.to_file(), answer.sequence, Bytes(claim),
-                               std::move(completion.signatures)}
-                     .to_text();
-  return answer;
 }
 
 // The error of a request that has failed because the client's key is disabled.
@@ -552,21 +520,8 @@ void ClusterBackend::order_read(Bytes payload, bool packed, Callback done) {
     client.order_read(std::move(payload), token, options().deadline, out, packed);
   });
 }
-// Where a whole site may lie, the signatures of one site prove nothing.
 void ClusterBackend::prove(Bytes payload, Bytes nonce, Callback done) {
-  const ClusterConfig& config = options().config;
-  const bool hears_enough = config.cross_site_answers || options().needs_several_sites ||
-                            config.quorums().one_correct() == 1;
-  const auto unwrap = [hears_enough, done = std::move(done)](Result<Answer> answer) {
-    if (!answer) return done(answer.error());
-    if (!hears_enough) {
-      return done(
-          bad_input("a proof needs the signatures of several sites, and this client asks only "
-                    "its own: set cross_site_answers"));
-    }
-    answer->result = Bytes(wire::ClaimedResult::decode(answer->result).value().result);
-    done(std::move(answer));
-  };
+  const Callback unwrap = without_claim(options(), std::move(done));
   impl_->request(Impl::Kind::kUpdate, unwrap, [&](auto& client, auto token, auto& out) {
     client.prove(std::move(payload), std::move(nonce), token, options().deadline, out);
   });

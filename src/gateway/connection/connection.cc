@@ -426,7 +426,7 @@ void Connection::run_prove(const kv::Command& command) {
   if (!read) return reply_error(read.error().message);
   round_closed_ = true;
   nonce_ = command.args(1);
-  exchange_.use_agreed_time();
+  exchange_.prepare_for_proof();
   const kv::CommandSpec& spec = kv::check(*read).spec();
   ask_service(spec, *std::move(read), {.kind = Slot::Kind::kService, .ordered = true});
 }

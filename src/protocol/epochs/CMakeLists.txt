@@ -6,5 +6,5 @@ steward_test(epochs
   SOURCES chain_test.cc draft_test.cc progress_test.cc safety_test.cc kept_key_test.cc
     chain_size_test.cc link_version_test.cc
     disabled_clients_test.cc
-    later_settings_test.cc tickets_test.cc
+    later_settings_test.cc tickets_test.cc proof_test.cc
   DEPS steward_epochs HEADERS wire JOINED)

@@ -25,6 +25,6 @@ steward_test(state
     service_runner_test.cc signal_waiters_test.cc sessions_test.cc state_pages_test.cc state_conversion_test.cc
     backlog_records_test.cc transfer/recent_states_test.cc prefetcher_test.cc
     transfer/link_window_test.cc transfer/partial_snapshot_test.cc transfer/sharing_test.cc
-    client_answers_test.cc
+    client_answers_test.cc actions/actions_test.cc actions/one_key_test.cc
   DEPS steward_state steward_service HEADERS wire JOINED
   CI Staging.AFetchedSnapshotIsInstalled* SOAK FetchingTogether.OnFastLinks*)

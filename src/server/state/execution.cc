@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "common/probe.h"
 #include "wire/claimed_result.h"
+#include "wire/limits.h"
 #include "wire/schema.h"
 #include "wire/write_window.h"
 
@@ -41,6 +42,7 @@ void Execution::execute(Sequence sequence, const wire::BatchPtr& batch) {
   if (has_ended()) return probe<"batch ordered after the end of its epoch">();
   runner_.prefetcher().before_batch(*batch);
   runner_.begin_batch();
+  answered_bytes_.clear();
   for (const Bytes& item : batch->items) execute_update(item);
   runner_.finish_batch();
   done_.push_back({position(), batch});
@@ -130,6 +132,7 @@ Bytes Execution::serve(const Sessions::Decision& decision) {
   const bool is_operator = keys_ != nullptr && keys_->is_operator(client);
   const bool acts_alone = is_operator && !runner_.needs_approval(client);
   const std::uint64_t before = updates_of_clients(progress_, clock_);
+  if (asks_for_claim(update)) clock_.start_ticking();
   Bytes result = asks_for_claim(update) ? runner_.execute_with_claim(update, signed_part)
                                         : runner_.execute(update, signed_part, acts_alone);
   if (const Bytes words = runner_.take_words(); !words.empty()) log_command(decision, words);
@@ -160,7 +163,8 @@ Bytes Execution::restore(const Sessions::Decision& decision) {
   const wire::Update& update = decision.update;
   const Bytes& client = update.client();
   const bool acts_alone = keys_->is_operator(client) && !runner_.needs_approval(client);
-  const Restore::Sender sender{client, acts_alone, runner_.may_read_everything(client)};
+  const Restore::Sender sender{client, acts_alone, keys_->is_operator(client),
+                               runner_.may_read_everything(client)};
   pages_.flush_sessions();
   Bytes result =
       restore_.execute(update.payload(), sender, updates_of_clients(progress_, clock_), rules());
@@ -176,7 +180,13 @@ Bytes Execution::restore(const Sessions::Decision& decision) {
 
 Bytes Execution::take_action_step(const Sessions::Decision& decision) {
   const Bytes& sender = decision.update.client();
-  const auto step = wire::read<wire::ActionStep>(decision.update.payload(), "step of an action");
+  if (!decision.update.is_read()) clock_.start_ticking();  // The log tells the time of an action.
+  auto step = wire::read<wire::ActionStep>(decision.update.payload(), "step of an action");
+  // A small question can have a large answer, which every server makes and holds for the batch.
+  std::size_t& answered = answered_bytes_[sender];
+  if (step && answered > limits::kMaxUpdateBytes && (step->has_shows() || step->has_reads_log())) {
+    step = bad_input("this key has asked for too much at once, and has to try again");
+  }
   const auto decided = step ? actions_.take(*step, sender) : step.error();
   wire::ActionResult result;
   if (!decided) result.set_refusal(decided.error().message);
@@ -187,6 +197,7 @@ Bytes Execution::take_action_step(const Sessions::Decision& decision) {
   }
   actions_.describe(step ? *step : wire::ActionStep(), sender, result);
   if (step && step->has_reads_log()) *result.mutable_log() = action_log_.page(step->reads_log());
+  answered += result.ByteSizeLong();
   return result.SerializeAsString();
 }
 
@@ -194,13 +205,12 @@ Bytes Execution::take_action_step(const Sessions::Decision& decision) {
 Bytes Execution::execute_action(const OpenActions::Decided& decided, const Bytes& sender) {
   probe<"approved action executed">();
   const Bytes& encoded = decided.signed_action.change();
-  const auto& signatures = decided.signed_action.signatures();
   wire::LogEntry entry = entry_about(wire::ENTRY_ACTION, encoded, "");
-  *entry.mutable_signatures() = signatures;
+  *entry.mutable_signatures() = decided.signed_action.signatures();
   Bytes result;
   if (decided.action.has_restore()) {
-    const Status taken = restore_.approve(decided.action.restore(), signatures,
-                                          updates_of_clients(progress_, clock_));
+    const Status taken =
+        restore_.approve(decided.action.restore(), updates_of_clients(progress_, clock_));
     if (!taken) entry.set_failure(result = taken.error().message);
     entry.set_words(restore_.take_order().value_or(""));
     if (taken) admin_log_.add(position(), sender, entry.words(), rules());

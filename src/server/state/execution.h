@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -102,6 +103,7 @@ class Execution : public site::Application, public step::OrderState {
   Restore restore_;
   OpenActions actions_;
   ActionLog action_log_;
+  std::map<Bytes, std::size_t> answered_bytes_;  // to each key's steps of actions, in this batch
   ServiceRunner runner_;
   StatePages pages_;
   bool is_marked_ = false;  // The current batch has a step of a change.

@@ -429,7 +429,8 @@ class Checkpoints : public AuditedServiceTest {
   void execute(Server& server, std::size_t from) const {
     for (std::size_t i = from; i < updates_since_.size(); ++i) {
       const auto& [client, payload] = updates_since_[i];
-      (void)server.service->apply_from({client, "signed " + std::to_string(i)}, payload);
+      (void)server.service->apply_from({client, "signed " + std::to_string(i), client == kOperator},
+                                       payload);
     }
   }
   void order(const Order& order) {

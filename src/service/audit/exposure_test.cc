@@ -305,7 +305,8 @@ class ExposureOfServers : public testing::TestWithParam<std::uint64_t> {
     const Bytes author = request.has_order() ? kOperator : client(below(4));
     std::set<Bytes> results;
     for (Server& server : servers_) {
-      results.insert(server.service->apply_from({author, "signed"}, request.SerializeAsString()));
+      results.insert(server.service->apply_from({author, "signed", author == kOperator},
+                                                request.SerializeAsString()));
     }
     EXPECT_EQ(results.size(), 1U);
   }

@@ -31,6 +31,18 @@ Unwrapped unwrap_outcome(BytesView payload, BytesView result) {
   return inner;
 }
 
+// The claim names only the command. Any other field, such as the sender's clock, could change the
+// reply unseen, whereas these three can only prevent it.
+bool is_bare_command(const kv::Request& request) {
+  if (request.commands_size() != 1) return false;
+  kv::Request bare;
+  *bare.mutable_commands() = request.commands();
+  bare.set_login(request.login());
+  bare.set_reserved_bytes(request.reserved_bytes());
+  bare.set_can_track(request.can_track());
+  return bare.SerializeAsString() == request.SerializeAsString();
+}
+
 }  // namespace
 
 Bytes first_error_in(BytesView payload, BytesView result) {
@@ -44,15 +56,13 @@ Bytes first_error_in(BytesView payload, BytesView result) {
   return outcome.error;
 }
 
-// With its own time, a sender could make a key look expired.
 Bytes make_claim(BytesView nonce, UnixMs time, BytesView payload, BytesView result) {
   if (result.size() > limits::kMaxClaimBytes) return {};
   const Unwrapped outcome = unwrap_outcome(payload, result);
   const kv::ParsedRequest parsed(outcome.request);
   const kv::Request& request = parsed.request();
   const auto& values = outcome.response.values();
-  if (request.commands_size() != 1 || request.atomic() || request.heeds_own_time() ||
-      values.size() != 1 || values[0].has_error()) {
+  if (!is_bare_command(request) || values.size() != 1 || values[0].has_error()) {
     return {};
   }
   const kv::CheckedCommand checked = kv::check(request.commands(0));

@@ -152,8 +152,8 @@ TEST_F(SharesTest, PagesFollowFromTheOrderAlone) {
   SavedState others;
   const auto both = [&](const Bytes& key, const Request& request) {
     const Bytes payload = request.SerializeAsString();
-    const Bytes result = service_->apply_from({key, payload}, payload);
-    EXPECT_EQ(restarted->apply_from({key, payload}, payload), result);
+    const Bytes result = service_->apply_from({key, payload, key == kOperator}, payload);
+    EXPECT_EQ(restarted->apply_from({key, payload, key == kOperator}, payload), result);
   };
   std::mt19937_64 random(7);
   int adopted = 0;

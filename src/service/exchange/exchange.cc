@@ -76,6 +76,7 @@ void Exchange::reset() {
   timing_.finish();
   is_tracked_ = false;
   heeds_own_time_ = true;
+  is_proved_ = false;
   last_ = {};
   if (style_ == Style::kGateway) return;
   request_.set_login(key_only_login());
@@ -124,7 +125,11 @@ Exchange::Attempt Exchange::next(Route route, UnixMs wall_clock, std::size_t mos
   }
   last_ = {.is_ordered = route.is_ordered, .asked = asked, .long_replies = load.values};
   const Duration pause = timing_.stamp(request_, asked, clock_, wall_clock);
-  request_.set_heeds_own_time(heeds_own_time_);
+  request_.set_heeds_own_time(heeds_own_time_ && !is_proved_);
+  if (is_proved_) {
+    request_.clear_client_time_ms();
+    request_.clear_sender();
+  }
   const bool needs_seed = std::any_of(specs_.begin(), specs_.begin() + asked, may_choose_at_random);
   request_.set_random_seed(needs_seed ? clock_.draw_seed() : 0);
   if (style_ == Style::kGateway) {

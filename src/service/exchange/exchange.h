@@ -49,7 +49,8 @@ class Exchange {
   void act_as(const Login& login) { request_.set_login(login.SerializeAsString()); }
   // The commands are the process's own. No user's rule applies, and only agreed time expires keys.
   void act_as_process();
-  void use_agreed_time() { heeds_own_time_ = false; }  // Only that expires keys.
+  // Servers sign no reply that the sender's clock could have changed, so the request omits that.
+  void prepare_for_proof() { is_proved_ = true; }
   // It holds the unanswered commands. The caller may set its options, but adds no command there.
   Request& request() { return request_; }
   const Request& request() const { return request_; }
@@ -89,6 +90,7 @@ class Exchange {
   std::optional<KeysInPieces> pieces_;     // They belong to the first unanswered command.
   bool is_tracked_ = false;
   bool heeds_own_time_ = true;
+  bool is_proved_ = false;
 
   struct LastAttempt {
     bool is_ordered = false;

@@ -24,8 +24,12 @@ Result<MessagesResponse> response_in(const Result<Bytes>& result) {
   if (!result) return result.error();
   Response response;
   MessagesResponse inner;
-  if (!response.ParseFromString(*result) || !response.has_messages() ||
-      !inner.ParseFromString(response.messages())) {
+  constexpr std::string_view kForbidden = "NOPERM ";
+  const bool is_parsed = response.ParseFromString(*result);
+  if (!response.values().empty() && response.values(0).error().starts_with(kForbidden)) {
+    return Error{ErrorCode::kPermission, response.values(0).error().substr(kForbidden.size())};
+  }
+  if (!is_parsed || !response.has_messages() || !inner.ParseFromString(response.messages())) {
     return bad_input("subscriptions need a cluster that runs the built-in key-value store");
   }
   return inner;

@@ -10,15 +10,16 @@
 namespace steward::kv {
 
 inline constexpr std::string_view kNotProvable =
-    "cannot be proved: name a read that is no script, search, wait or random choice";
+    "cannot be proved: name a read of keys that is no script, search, wait or random choice";
 inline constexpr std::string_view kClaimTooLarge =
     "the command and its reply exceed 1 MiB, and cannot be proved: read less";
 
 // The reply of such a command is complete, and follows from the state alone. A rule may hide some
-// matches of a search, and the sender steers a random choice.
+// matches of a search, and the sender steers a random choice. A command without arguments names no
+// key.
 inline bool is_provable(const CommandSpec& spec) {
   return spec.flags.has(Flag::kReadOnly) && !spec.writes() && !spec.runs_script() &&
-         !spec.searches() && !spec.blocks() && spec.work != Work::kRandomRead;
+         !spec.searches() && !spec.blocks() && spec.work != Work::kRandomRead && spec.arity != 1;
 }
 
 // It is an array in RESP2: the nonce, agreed time, the words of the command, and the reply.

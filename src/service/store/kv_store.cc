@@ -85,7 +85,7 @@ bool KvStore::run_admin_command(const Author& author, const Request& request, Re
   caller.is_operator = author.is_operator;
   caller.may_inspect = author.is_operator || may_inspect(author.client);
   caller.lacks_rights = !author.is_operator && lacks_rights(author.client);
-  caller.has_spent_budget = spent_by(author.client) >= kMaxBatchWork;
+  caller.has_spent_budget = spent_by(author) >= kMaxBatchWork;
   AdminCommands admin(caller, response);
   if (!admin.update(request, parts_)) return false;
   order_ = admin.change();
@@ -108,7 +108,7 @@ void KvStore::run_commands(const Author& author, const CheckedRequest& checked, 
     setting.sender_time = trace_.sender_time =
         parts_.senders.advance(author.client, request.sender(), request.client_time_ms());
   }
-  cost_ = run_update(keys(), checked, setting, spent_by(author.client), response, access);
+  cost_ = run_update(keys(), checked, setting, spent_by(author), response, access);
   if (!publisher || response.discarded()) return;
   last_messages_ = {parts_.broker->end(), parts_.broker->end() + publisher->size()};
   cost_.work += kPricePerMessage * publisher->size();
@@ -155,7 +155,10 @@ Setting KvStore::setting_for(const Request& request, Rules rules) {
           .broker = parts_.broker ? &*parts_.broker : nullptr};
 }
 
-std::uint64_t KvStore::spent_by(BytesView client) const {
+// The last signer of an action could otherwise spend its budget first, and make the action fail.
+std::uint64_t KvStore::spent_by(const Author& author) const {
+  const BytesView client = author.client;
+  if (is_approved(author)) return 0;
   if (!spent_) return 0;
   const auto found = spent_->find(client);
   return found == spent_->end() ? 0 : found->second;

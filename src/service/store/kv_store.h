@@ -147,7 +147,7 @@ class KvStore : public StateMachine, public ReadOnlyClients, public BuiltInServi
   }
   template <class Pages>
   bool fits_version(const Pages& pages) const;
-  std::uint64_t spent_by(BytesView client) const;
+  std::uint64_t spent_by(const Author& author) const;
 
   StoreParts parts_;
   ClientNames names_;

@@ -145,7 +145,7 @@ void BadClient::receive(ServerId from, const wire::Reply& reply) {
   }
   std::uint64_t& reached = reached_[reply.session()];
   reached = std::max(reached, reply.timestamp());
-  if (reply.session() > kSessions) {
+  if (reply.session() >= kSessionOfSteps && reply.session() <= kSessionOfRestores) {
     if (is_without_effect(reply)) return;
     return env_.checker.violation("epochs: one operator has done what needs several");
   }

@@ -178,7 +178,8 @@ void Reference::report_clock(Sequence sequence, const wire::Update& report,
 bool Reference::misses_service(const wire::Update& update) {
   const bool is_barrier = update.is_barrier() && rules_.has(Feature::kReadBarriers);
   const bool has_window = update.margin_ms() > 0 && rules_.has(Feature::kWriteWindows);
-  if ((is_barrier || has_window) && !std::exchange(ticks_, true)) {
+  const bool tells_time = update.is_read() ? !update.nonce().empty() : update.approves();
+  if ((is_barrier || has_window || tells_time) && !std::exchange(ticks_, true)) {
     for (auto& [server, clock] : clocks_) clock = std::min(clock, agreed_);
   }
   if (is_barrier || !has_window) return is_barrier;

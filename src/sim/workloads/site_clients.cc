@@ -12,6 +12,7 @@
 #include "sim/checks/liveness.h"
 #include "sim/exemptions.h"
 #include "sim/workloads/client_setup.h"
+#include "sim/workloads/user_requests.h"
 #include "wire/pack.h"
 
 namespace steward::sim {
@@ -20,11 +21,9 @@ namespace {
 constexpr std::uint64_t kCounters = CounterFloors::kCounters;
 constexpr Duration kPauseAfterFailure{100'000};
 constexpr Duration kResultIsAwaitedFor = 50s;  // It is a minute, less the lag of agreed time.
-constexpr std::uint32_t kRoomForWrites = 160;  // of a request, and not for the value that it reads
 
-void add_command(kv::Request& request, std::initializer_list<BytesView> args) {
-  kv::Command& command = *request.add_commands();
-  for (const BytesView arg : args) command.add_args(arg.data(), arg.size());
+SiteClients::Completed with_result(SiteClients::Done done) {
+  return [done = std::move(done)](const client::Completion& one) { done(one.result); };
 }
 
 }  // namespace
@@ -296,40 +295,14 @@ Bytes SiteClients::with_provenance(std::size_t user, Bytes payload, bool update)
 
 Bytes SiteClients::write_payload(User& user) {
   if (workload_.update) return workload_.update(next_nonce_++ * env_.config.sites.size() + site_);
-  const std::string key = "u" + std::to_string(site_) + "." + std::to_string(user.name);
-  user.writing = std::to_string(user.operations) + ":";
-  kv::Request request;
-  add_command(request, {"SET", key, user.writing});
-  add_command(request, {"INCR", "c" + std::to_string(user.operations % kCounters)});
-  const std::size_t bytes = request.ByteSizeLong();
-  if (bytes < workload_.payload_bytes) {
-    user.writing.append(workload_.payload_bytes - bytes, 'x');
-    request.mutable_commands(0)->set_args(2, user.writing);
-  }
-  if (workload_.has_large_results) {
-    for (std::size_t read = 0; read <= limits::kSmallResultBytes; read += user.writing.size()) {
-      add_command(request, {"GET", key});
-    }
-  }
-  if (workload_.reserves) {
-    add_command(request, {"GET", key});
-    request.set_atomic(true);
-    const bool is_enough = user.operations % 3 != 0;
-    request.set_reserved_bytes(kRoomForWrites + (is_enough ? workload_.payload_bytes : 0));
-  }
-  return request.SerializeAsString();
+  return write_request(workload_, fmt::format("u{}.{}", site_, user.name), user.operations,
+                       user.writing);
 }
 
 // Different from every other payload, as it may end up being ordered.
 Bytes SiteClients::read_payload(const User& user) {
-  kv::Request request;
-  add_command(request, {"GET", "u" + std::to_string(site_) + "." + std::to_string(user.name)});
-  add_command(request,
-              {"EXISTS", "r" + std::to_string(site_) + "." + std::to_string(next_nonce_++)});
-  for (std::uint64_t i = 0; workload_.reads_counters && i < kCounters; ++i) {
-    add_command(request, {"GET", "c" + std::to_string(i)});
-  }
-  return request.SerializeAsString();
+  return read_request(workload_, fmt::format("u{}.{}", site_, user.name),
+                      fmt::format("r{}.{}", site_, next_nonce_++));
 }
 
 // Every other one reads the counters as alternatives, where that makes a difference.
@@ -338,9 +311,122 @@ Bytes SiteClients::packed_read_payload(const User& user) {
       !env_.checker.rules().has(Feature::kAlternativeReads)) {
     return read_payload(user);
   }
-  kv::Request request;
-  add_command(request, {"GETANY", "c0", "c1", "c2"});
-  return request.SerializeAsString();
+  return read_of_any_counter();
+}
+
+void SiteClients::submit(Bytes payload, Done done, bool packed) {
+  order(std::move(payload), with_result(std::move(done)), packed);
+}
+
+void SiteClients::order(Bytes payload, Completed completed, bool packed) {
+  request({std::move(payload), packed, workload_.deadline}, std::move(completed));
+}
+
+void SiteClients::request(Request request, Completed completed) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {request.payload, !request.reads_from, std::move(completed), env_.events.now()};
+  client::Client& client = process_at(0);
+  client::Output output;
+  if (request.is_linearizable) {
+    client.query_linearizable(std::move(request.payload), request.reads_from.value(), token,
+                              request.deadline, output, request.is_packed);
+  } else if (request.is_ordered_read) {
+    client.order_read(std::move(request.payload), token, request.deadline, output,
+                      request.is_packed);
+  } else if (request.reads_from) {
+    client.query(std::move(request.payload), *request.reads_from, token, request.deadline, output,
+                 request.is_packed);
+  } else {
+    client.submit(std::move(request.payload), token, request.deadline, output, request.is_packed,
+                  request.window);
+  }
+  perform(client, std::move(output));
+}
+
+void SiteClients::order_barrier(Duration deadline, Completed completed) {
+  begin_step(std::move(completed), [&](auto& own, auto token, auto& out) {
+    own.set_time(env_.events.now());
+    own.order_barrier(token, deadline, out);
+  });
+}
+
+void SiteClients::watch_progress() {
+  client::Output output;
+  process_at(0).watch_progress(output);
+  perform(clients_.front(), std::move(output));
+}
+
+bool SiteClients::tries_quorum_reads() const {
+  return config().sites.size() == 1 && client().tries_quorum_reads();
+}
+
+void SiteClients::submit_as(std::size_t writer, Bytes payload, Duration deadline, Done done) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {payload, true, with_result(std::move(done)), env_.events.now()};
+  client::Client& client = process_at(writer);
+  client::Output output;
+  client.submit(std::move(payload), token, deadline, output);
+  perform(client, std::move(output));
+}
+
+void SiteClients::query(Bytes payload, Done done) {
+  read(std::move(payload), 0, with_result(std::move(done)));
+}
+
+void SiteClients::read(Bytes payload, Sequence min_sequence, Completed completed) {
+  request({std::move(payload), false, workload_.deadline, min_sequence}, std::move(completed));
+}
+
+void SiteClients::await_signal(wire::SignalWait wait, Completed completed) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, std::move(completed)};
+  client::Output output;
+  clients_.front().await_signal(wait, token, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::begin_step(Completed completed, const Begin& begin) {
+  const client::Token token = users_.size() + next_nonce_++;
+  asked_[token] = {{}, false, std::move(completed), env_.events.now()};
+  client::Output output;
+  begin(clients_.front(), token, output);
+  perform(clients_.front(), std::move(output));
+}
+
+void SiteClients::restore(Bytes step, Done done) {
+  begin_step(with_result(std::move(done)), [&](auto& own, auto token, auto& out) {
+    own.restore(std::move(step), token, workload_.deadline, out);
+  });
+}
+
+void SiteClients::reconfigure(Bytes step, Completed completed) {
+  begin_step(std::move(completed), [&](auto& own, auto token, auto& out) {
+    own.reconfigure(std::move(step), token, workload_.deadline, out);
+  });
+}
+
+void SiteClients::act(Bytes step, Completed completed) {
+  begin_step(std::move(completed), [&](auto& own, auto token, auto& out) {
+    own.act(step, /*only_asks=*/step.empty(), token, workload_.deadline, out);
+  });
+}
+
+void SiteClients::prove(Bytes payload, Bytes nonce, Completed completed) {
+  begin_step(std::move(completed), [&](auto& own, auto token, auto& out) {
+    own.prove(std::move(payload), std::move(nonce), token, workload_.deadline, out);
+  });
+}
+
+void SiteClients::order_completed(const client::Completion& completion) {
+  const auto asked = asked_.extract(completion.token);
+  const Asked& one = asked.mapped();
+  if (one.update && completion.result && !deceived_) {
+    env_.checker.update_completed(one.payload, *completion.result, completion.sequence);
+    if (may_need_approval() && completion.result->contains("NOPERM only operators")) {
+      return propose_(one.payload, one.completed);
+    }
+  }
+  one.completed(completion);
 }
 
 void SiteClients::completed(const client::Completion& completion) {

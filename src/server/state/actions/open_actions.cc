@@ -1,5 +1,6 @@
 #include "server/state/actions/open_actions.h"
 
+#include <ranges>
 #include <utility>
 
 #include "common/probe.h"
@@ -21,7 +22,7 @@ Result<std::optional<OpenActions::Decided>> OpenActions::take(const wire::Action
   // The turn also ends without a signature, because an approval may still be on its way.
   take_turn(sender, step.turn(), state_);
   retract(sender, *state_.mutable_proposals());
-  has_changed_ = true;
+  note_change();
   return std::optional<Decided>();
 }
 
@@ -41,17 +42,25 @@ Result<std::optional<OpenActions::Decided>> OpenActions::approve(const wire::Act
     return bad_input("an operator can only send its own signature");
   }
   take_turn(sender, step.turn(), state_);
-  has_changed_ = true;
   wire::SignedChange& proposal = move_signature(by, encoded, *state_.mutable_proposals());
   if (std::cmp_less(proposal.signatures_size(), keys_->operators_needed)) {
     probe<"action waits for approval">();
+    note_change();
     return std::optional<Decided>();
   }
   // The other proposals have the same serial number, and so could no longer be approved.
   Decided decided{*std::move(action), std::move(proposal)};
   state_.clear_proposals();
   state_.set_serial(decided.action.serial());
+  note_change();
   return std::optional(std::move(decided));
+}
+
+void OpenActions::note_change() {
+  has_changed_ = true;
+  digests_.clear();
+  for (const wire::SignedChange& proposal : state_.proposals())
+    digests_.push_back(crypto::sha256(proposal.change()).str());
 }
 
 void OpenActions::describe(const wire::ActionStep& step, BytesView sender,
@@ -59,9 +68,9 @@ void OpenActions::describe(const wire::ActionStep& step, BytesView sender,
   result.set_epoch_id(keys_->epoch_id);
   result.set_serial(state_.serial());
   result.set_turn(turn_of(sender, state_));
-  for (const wire::SignedChange& proposal : state_.proposals()) {
+  for (const auto& [proposal, digest] : std::views::zip(state_.proposals(), digests_)) {
     wire::OpenAction& open = *result.add_open();
-    open.set_digest(crypto::sha256(proposal.change()).str());
+    open.set_digest(digest);
     for (const wire::KeySignature& one : proposal.signatures()) open.add_signers(one.key());
     if (open.digest() == step.shows()) open.set_action(proposal.change());
   }
@@ -69,7 +78,7 @@ void OpenActions::describe(const wire::ActionStep& step, BytesView sender,
 
 void OpenActions::begin_epoch() {
   state_.Clear();
-  has_changed_ = true;
+  note_change();
 }
 
 std::uint64_t OpenActions::steps() const {
@@ -96,13 +105,14 @@ PageChanges OpenActions::collect() {
 
 bool OpenActions::load(const std::map<PageKey, Bytes>& pages) {
   state_.Clear();
-  has_changed_ = false;
   stored_pages_ = 0;
   for (const auto& [key, page] : pages) {
     const bool is_read =
         key == 0 ? state_.ParseFromString(page) : state_.add_proposals()->ParseFromString(page);
     if (!is_read || key != stored_pages_++) return false;
   }
+  note_change();
+  has_changed_ = false;
   return true;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "common/result.h"
 #include "crypto/key_directory.h"
@@ -38,9 +39,11 @@ class OpenActions {
 
  private:
   Result<std::optional<Decided>> approve(const wire::ActionStep& step, const Bytes& sender);
+  void note_change();
 
   const crypto::KeyDirectory* keys_;
-  wire::ChangePage state_;  // It has only a serial number, proposals and turns.
+  wire::ChangePage state_;      // It has only a serial number, proposals and turns.
+  std::vector<Bytes> digests_;  // of the proposals, so that a question costs no hashing
   PageKey stored_pages_ = 0;
   bool has_changed_ = false;
 };

@@ -31,6 +31,15 @@ crypto::Digest fold_page(const crypto::Digest& before, PageKey key, BytesView co
   return crypto::sha256_parts({before.view(), number, page_digest(content).view()});
 }
 
+crypto::Digest digest_of_step(wire::RestoreStep step) {
+  step.clear_link();
+  return crypto::sha256(step.SerializeAsString());
+}
+
+Bytes link_to(const crypto::Digest& step, BytesView next) {
+  return crypto::sha256_parts({"steward/restore-link", step.view(), next}).str();
+}
+
 Bytes Restore::execute(BytesView step, const Sender& sender, std::uint64_t updates, Rules rules) {
   if (!rules.has(Feature::kRestoreIntoEmptyStore)) {
     return execute_in_new_cluster(step, updates, rules);
@@ -38,9 +47,14 @@ Bytes Restore::execute(BytesView step, const Sender& sender, std::uint64_t updat
   wire::RestoreStep parsed;
   const bool is_sound = parse_restore_step(step, parsed);
   const std::uint64_t restores_before = restores();
-  const bool steers = sender.acts_alone || (is_sound && may_steer(parsed, sender));
+  const bool only_asks = is_sound && parsed.id().empty() && !parsed.cancels();
+  const bool is_linked =
+      !sender.acts_alone && sender.is_operator && is_sound && is_approved(parsed);
+  const bool steers = sender.acts_alone || only_asks || is_linked;
+  if (sender.acts_alone && !only_asks) end_approval();  // It dates from an earlier epoch.
   Failure failure;
   if (steers) failure = is_sound ? follow(parsed, updates, rules) : kMalformedStep;
+  if (is_linked && state_.next() == parsed.number() + 1) state_.set_awaited(parsed.link());
   if (restores() != restores_before) state_.set_updates(updates);
   pass(updates);
   Bytes history = parsed.history();
@@ -59,7 +73,8 @@ Bytes Restore::execute(BytesView step, const Sender& sender, std::uint64_t updat
   }
 
   Progress result = report(failure);
-  if (!steers && (!is_sound || parsed.cancels() || !parsed.id().empty())) {
+  const bool is_repeated = parsed.id() == state_.id() && parsed.number() < state_.next();
+  if (!steers && (!is_sound || parsed.cancels() || !is_repeated)) {
     probe<"step of a restore lacks approval">();
     result.set_error("the required operators have not approved this restore");
   }
@@ -96,19 +111,14 @@ Bytes Restore::execute_in_new_cluster(BytesView step, std::uint64_t updates, Rul
   return result.SerializeAsString();
 }
 
-// The digest in the last step covers all others, so an approver can load nothing else.
-bool Restore::may_steer(const wire::RestoreStep& step, const Sender& sender) const {
-  wire::RestoreStep approved;
-  if (!std::ranges::contains(state_.approvers(), sender.key) ||
-      !approved.ParseFromString(state_.approved())) {
-    return false;
-  }
-  if (step.id().empty()) return step.cancels();
-  return step.id() == approved.id() && !step.cancels() &&
-         (!step.has_end() || step.end().SerializeAsString() == approved.end().SerializeAsString());
+// A stolen key may be among the approvers, so having approved gives a key no power of its own.
+bool Restore::is_approved(const wire::RestoreStep& step) const {
+  return !state_.approved().empty() && !step.cancels() &&
+         link_to(digest_of_step(step), step.link()) ==
+             (step.number() == 0 ? state_.approved() : state_.awaited());
 }
 
-Status Restore::approve(const Bytes& step, const Signatures& signatures, std::uint64_t updates) {
+Status Restore::approve(const Bytes& step, std::uint64_t updates) {
   wire::RestoreStep parsed;
   if (!parse_restore_step(step, parsed)) return bad_input(kMalformedStep);
   if (parsed.cancels()) {
@@ -119,18 +129,18 @@ Status Restore::approve(const Bytes& step, const Signatures& signatures, std::ui
   if (const auto obstacle = why_not_empty(updates)) {
     return bad_input("the cluster is not empty: " + *obstacle);
   }
-  end_approval();
-  state_.set_approved(step);
-  for (const wire::KeySignature& one : signatures) state_.add_approvers(one.key());
+  if (parsed.link().size() != sizeof(crypto::Digest)) return bad_input(kMalformedStep);
+  if (parsed.link() != state_.approved()) cancel();
+  state_.set_approved(parsed.link());
   has_changed_ = true;
   order_ = "a restore is approved";
   return {};
 }
 
 void Restore::end_approval() {
-  has_changed_ = has_changed_ || !state_.approvers().empty();
+  has_changed_ = has_changed_ || !state_.approved().empty();
   state_.clear_approved();
-  state_.clear_approvers();
+  state_.clear_awaited();
 }
 
 void Restore::cancel() {
@@ -225,7 +235,7 @@ void Restore::pass(std::uint64_t updates) {
 }
 
 void Restore::abandon_unless_empty(std::uint64_t updates) {
-  if ((is_under_way() || !state_.approvers().empty()) && why_not_empty(updates)) abandon();
+  if ((is_under_way() || !state_.approved().empty()) && why_not_empty(updates)) abandon();
 }
 
 void Restore::abandon() {

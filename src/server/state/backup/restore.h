@@ -12,7 +12,6 @@
 #include "common/features.h"
 #include "server/state/page_set.h"
 #include "service/built_in.h"
-#include "wire/epoch.pb.h"
 #include "wire/restore.pb.h"
 
 namespace steward::state {
@@ -23,14 +22,19 @@ inline constexpr std::uint64_t kRestoreMark = 0x7265'7374'6f72'6531;
 // kRecordsGroup and those of the service, in the order of their keys.
 crypto::Digest fold_page(const crypto::Digest& before, PageKey key, BytesView content);
 
+// The steps of an approved restore form a chain, so servers can check each before they stage it.
+// The first digest ignores the step's own link, and `next` is empty for the last step.
+crypto::Digest digest_of_step(wire::RestoreStep step);
+Bytes link_to(const crypto::Digest& step, BytesView next);
+
 class Restore {
  public:
   struct Sender {
     BytesView key;
     bool acts_alone = true;  // It is an operator, and one is enough.
+    bool is_operator = true;
     bool may_read_everything = true;
   };
-  using Signatures = google::protobuf::RepeatedPtrField<wire::KeySignature>;
 
   // `service` and `pages` outlive it. `operators_needed` is that of the epoch.
   Restore(StateMachine& service, PageSet& pages, std::uint32_t operators_needed)
@@ -43,8 +47,8 @@ class Restore {
 
   // Returns an encoded RestoreProgress. The pages of the client table must be up to date.
   Bytes execute(BytesView step, const Sender& sender, std::uint64_t updates, Rules rules);
-  // These operators have approved an Action.restore.
-  Status approve(const Bytes& step, const Signatures& signatures, std::uint64_t updates);
+  // The required operators have approved this Action.restore.
+  Status approve(const Bytes& step, std::uint64_t updates);
   UnixMs snapshot_time() const { return state_.snapshot_ms(); }
   // For the log of admin commands, if the last step has begun or ended a restore.
   std::optional<Bytes> take_order() { return std::exchange(order_, std::nullopt); }
@@ -77,7 +81,7 @@ class Restore {
   using Failure = std::optional<std::string>;
 
   Bytes execute_in_new_cluster(BytesView step, std::uint64_t updates, Rules rules);
-  bool may_steer(const wire::RestoreStep& step, const Sender& sender) const;
+  bool is_approved(const wire::RestoreStep& step) const;
   void cancel();
   void end_approval();
   Failure follow(const wire::RestoreStep& step, std::uint64_t updates, Rules rules);

@@ -425,13 +425,13 @@ wire::RestoreStep crafted_state() {
   return step;
 }
 
-TEST(SeveralOperators, OneCannotLoadAStateOrKeepARestoreUnderWay) {
-  KvState earlier(0);
+TEST(SeveralOperators, OneCannotLoadAStateOrKeepARestoreUnderWayInVersion9) {
+  KvState earlier(0, false, Rules(9));
   wire::RestoreStep first;
   first.set_id("begun in the epoch before");
   earlier.restore(first);
 
-  auto keys = std::make_shared<crypto::KeyDirectory>(*KvState::make_keys());
+  auto keys = std::make_shared<crypto::KeyDirectory>(*KvState::make_keys(Rules(9)));
   keys->operators_needed = 2;
   PageSet pages(earlier.pages.forest());
   Execution execution(earlier.make_service(), pages, keys);

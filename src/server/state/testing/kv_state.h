@@ -19,7 +19,9 @@ struct KvState {
   static constexpr BytesView kOperator = "the operator of the test cluster";
 
   explicit KvState(std::uint8_t key, bool accounts = false, Rules rules = Rules::newest())
-      : hash_key{key}, is_audited(accounts), execution(make_service(), pages, make_keys(rules)) {}
+      : KvState(key, accounts, make_keys(rules)) {}
+  KvState(std::uint8_t key, bool accounts, std::shared_ptr<const crypto::KeyDirectory> keys)
+      : hash_key{key}, is_audited(accounts), execution(make_service(), pages, std::move(keys)) {}
 
   Bytes order(BytesView payload, bool restores = false, BytesView client = kOperator) {
     wire::Update update;
