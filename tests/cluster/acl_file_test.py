@@ -246,7 +246,7 @@ class BesideRedis(FileCase):
     # Redis has to allow all these equivalents of a command that it lacks.
     OWN = {"getany 1": ("mget 1",), "delifeq 1 1": ("get 1", "del 1"),
            "delifrev 1 0": ("get 1", "del 1"), "history 1": ("get 1",), "revision 1": ("get 1",),
-           "keyrange 1": ("scan 1",)}
+           "keyrange 1": ("scan 1",), "prove n get 1": ("get 1",)}
 
     def setUp(self):
         super().setUp()

@@ -153,7 +153,7 @@ class Restore(ApprovalsCase):
         cluster.agree("budget", 3)
         for client, snapshot in (FIRST, good), (FIRST, good), (SECOND, other):
             self.assertRegex(cluster.say(client, "restore", snapshot, code=PENDING),
-                             "1 of 2 approvals.*the same `steward restore` command")
+                             "1 of 2 approvals.*this same command")
         pending = cluster.pending()
         self.assertCountEqual([by for by, _ in pending.values()], [FIRST, SECOND])
         for name in pending:

@@ -215,13 +215,12 @@ class Graph(OneServer):
                 return redis.pipeline([("SELECT", "clean"), ("GET", "door")]) == [b"OK", b"closed"]
 
         self.check_needs_two(("graph regenerate",), "steward graph regenerate", is_regenerated)
-        cluster.propose("graph regenerate")
         digest = json.loads(cluster.run(SECOND, "graph regenerate", "--json").stdout)["digest"]
         said = self.check_needs_two(("graph adopt", digest),
                                     rf"steward graph adopt {digest[:16]}.*\nof the updates before 2",
                                     lambda: cluster.call("GET", "door") == b"closed")
         self.assertIn("an adoption erases", said)
-        self.assertEqual(len(cluster.entries()), 4)
+        self.assertEqual(len(cluster.entries()), 3)
 
     def test_an_approved_regeneration_says_what_to_adopt(self):
         self.cluster.agree("graph mark", 0)
